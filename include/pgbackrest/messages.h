@@ -86,6 +86,7 @@ enum backup_verb {
 	X(FLAG, full, "full", JOB_VERBS)                                       \
 	X(TEXT, source, "source", IF_SET)                                      \
 	X(TEXT, label, "label", IF_SET)                                        \
+	X(FLAG, replaces_lost, "replaces_lost", IF_SET)                        \
 	X(TEXT, known_damage, "known", IF_SET)                                 \
 	X(JSON, known_nodes, "known_nodes", IF_SET)                            \
 	X(NUMBER, timeline, "timeline", COPY_VERBS)                            \

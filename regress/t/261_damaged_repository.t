@@ -13,6 +13,7 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use BackupTest;
+use StopPoint;
 
 my $t = BackupTest->new(nodes => 1)->up;
 my ($place, $second, $space) = map { $t->scratch($_) } qw(first second space);
@@ -34,10 +35,22 @@ my ($older, $newer) = map { $_->{label} } @{$t->listed->[0]{backups}};
 my $backed_up = present();
 insert(2);
 
+# A verification sees no damage in a file that has kept its size and time.
+my $bundle = directory($newer) . '/bundle/1';
+my @times = (stat $bundle)[8, 9];
+open my $file, '+<:raw', $bundle or die "$!\n";
+seek $file, (-s $file) / 2, 0;
+print $file 'x' x 100;
+close $file or die "$!\n";
+utime @times, $bundle;
+like($t->ctl_text(qw(backup test)), qr/^4 .*$newer is damaged.*backup full/,
+    'a restore test finds changed bytes');
+
+# The backup that would replace a lost one never gets further than this.
+my $point = StopPoint->on_node($t->node('n1'), 'backup-prepared');
+
 subtest 'the newest backup has lost its manifest' => sub {
 	rename directory($newer), "$place/newer" or die "$newer: $!\n";
-	like(join(' ', $t->ctl(qw(backup test))) =~ s/\s+/ /gr,
-	    qr/^4 .*$newer is damaged.*backup full/, 'the test fails');
 	like($t->done('a copy of its end', qw(restore --to), $newer),
 	    qr/$newer is damaged.* from backup $older/, '... names both backups');
 	is($t->in_copy, $backed_up, '... and has exactly its rows');
@@ -67,10 +80,6 @@ subtest 'all data nodes are lost, and a file has changed bytes' => sub {
 	$t->done('the WAL is archived', qw(restore --to latest --dry-run));
 	$t->node('n1')->kill9('host');
 	$t->run({}, 'rm', '-rf', $space);
-	open my $file, '+<:raw', directory($newer) . '/bundle/1' or die "$!\n";
-	seek $file, (-s $file) / 2, 0;
-	print $file 'x' x 100;
-	close $file or die "$!\n";
 	like(join(' ', $t->found($new, $place, '--to', $time)),
 	    qr/^0 .*$newer is damaged.* from backup $older/, 'init goes on');
 	is($new->answer("SELECT count(*), md5(string_agg(n::text, ',' ORDER BY n)) "

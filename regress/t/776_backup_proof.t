@@ -47,13 +47,16 @@ is_replaced
 }
 
 $t->create_ledger;
-$t->done('set up', qw(backup setup --yes --test off), $place);
+$t->done('set up', qw(backup setup --yes --test off --option retention-archive=1
+    --option retention-archive-type=full), $place);
 my $full = newest()->{label};
 $t->done('a second backup', 'backup');
 is_proved();
 
+my ($oldest) = glob "$place/archive/sandbox/*/*/*-*";
 is_replaced('a file of an earlier backup', qr{bundle/1 of backup $full}, 'full',
     'rm', "$backups/$full/bundle/1");
+ok(-e $oldest, '... and no WAL has expired');
 my $last = newest()->{label};
 is_replaced('a file that was overwritten', qr/backup $last has been changed/,
     'full', 'touch', '-d', '+5 seconds', "$backups/$last/bundle/1");
@@ -73,6 +76,11 @@ subtest 'the repository is emptied, and nobody asks' => sub {
 
 	$t->done('it was tested', qw(backup test));
 	$t->run({}, 'rm', '-r', "$place/archive", "$place/backup");
+	# A verification may also have run halfway through the removal.
+	$t->wait_status(sub {
+		return grep { $_->{text} =~ /no stanza/ }
+		    FailoverdTest::findings_of($_[0], 'repository_damaged');
+	}, 90, 'the missing stanza');
 	my $found = $t->wait_finding('repository_damaged');
 	my $metrics = HTTP::Tiny->new(proxy => undef, http_proxy => undef)
 	    ->get('http://' . $n1->address . ":$n1->{http_port}/metrics");

@@ -154,6 +154,8 @@ advance_job(struct backup_runner *runner)
 						  .backup.text,
 		    label),
 		.to_lsn = lsn_format(expected_wal(state, runner->number), lsn),
+		.replaces_lost =
+		    outcome_doubts_backup(&state->repositories[runner->number]),
 		.known_damage = known,
 		.known_nodes = known_nodes },
 	    job_ended);

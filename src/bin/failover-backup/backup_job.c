@@ -146,9 +146,11 @@ verb_backup(struct backup_run *run)
 		return NULL;
 	/*
 	 * A failed expiry is only a warning: repeating the backup would not
-	 * help.  The stanza may have been taken over during the backup.
+	 * help.  The stanza may have been taken over during the backup.  A
+	 * backup that was not found may come back, and then needs its WAL.
 	 */
-	if (result == 0 && corruption_allows_expiry(&catalog) &&
+	if (result == 0 && !run->request.replaces_lost &&
+	    corruption_allows_expiry(&catalog) &&
 	    (owner_check(repo) != 0 || pgbackrest_expire(repo) != 0)) {
 		run_prefix_error(run, "could not delete expired backups");
 		warnings_add(run, run->errmsg);

@@ -18,6 +18,7 @@
 #include "lib/background.h"
 #include "lib/child.h"
 #include "lib/fail.h"
+#include "lib/log.h"
 #include "lib/marker.h"
 #include "lib/secret.h"
 #include "membership/own_copies.h"
@@ -60,6 +61,9 @@ note(void *arg, const char *error)
 		    PATH_FORMAT("%s has made \"%s\" again, which was missing "
 				"or damaged",
 			job->conf.node, job->mended));
+	if (error != NULL && job->series.error_is_new)
+		log_warning("check", "the proof \"%s\" has failed: %s",
+		    proof_rows[job->id].name, error);
 	proof_note(&server->proofs, job->id,
 	    error != NULL ? PROOF_FAILED : PROOF_HOLDS,
 	    error != NULL ? error : "", job->begun);
@@ -121,7 +125,8 @@ test_programs(void *arg, char *errmsg)
 		NULL };
 	const char *const agent[] = { leave_program(job->services->leave), "-n",
 		"-c", conf->file, NULL };
-	const char *const *env = (const char *const *)secret_whole_environment();
+	const char *const *env = (const char *const *)
+	    secret_whole_environment();
 	char *error = agent_test.error;
 
 	if (directories_check(conf, geteuid(), false, errmsg) != 0 ||
