@@ -73,6 +73,9 @@ int backups_prepare(struct backups *backups, const char *argv[2], char *errmsg);
 
 /* ---- secrets ---- */
 
+/* The file of the secret with some mark, in the state directory. */
+#define REPOSITORY_SECRET_FILE "secrets/repository-%016" PRIx64
+
 /*
  * Reads the secret with the given mark; mark 0 stands for the empty secret.
  * Sets errmsg and returns -1 if this node does not have the secret, or

@@ -8,10 +8,12 @@
 #include "lib/conf.h"
 #include "lib/fingerprint.h"
 
-#define OWN_COPIES_COUNT 8
+#define OWN_COPIES_COUNT (REPOSITORIES_MAX + 8)
 
 /* It is all zero at first. */
 struct own_copies {
+	/* The caller names the files of the repositories' secrets. */
+	char repositories[REPOSITORIES_MAX][48];
 	char *texts[OWN_COPIES_COUNT];
 	unsigned writes;
 	struct fingerprint_result files;

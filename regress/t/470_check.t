@@ -207,9 +207,14 @@ my $signer = $t->node($primary)->state_dir;
 ($exit, undef, $err) = $t->run({}, 'openssl', 'req', '-new', '-key',
     "$state/tls/node.key", '-subj', "/CN=$n2", '-out', $csr);
 is($exit, 0, 'a request') or diag($err);
+# The agent would replace a certificate that it could not start with.
+open my $extensions, '>', "$csr.ext" or die "$!\n";
+print $extensions "subjectAltName = DNS:$n2\n",
+    "extendedKeyUsage = serverAuth,clientAuth\n";
+close $extensions or die "$!\n";
 my ($rc, $pem, $why) = $t->run({}, 'openssl', 'x509', '-req', '-in', $csr,
     '-CA', "$signer/tls/ca.crt", '-CAkey', "$signer/secrets/ca.key",
-    '-set_serial', 99, '-days', 3);
+    '-set_serial', 99, '-days', 3, '-extfile', "$csr.ext");
 is($rc, 0, 'a certificate of three days') or diag($why);
 sub put_cert
 {

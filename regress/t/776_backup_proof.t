@@ -96,4 +96,19 @@ subtest 'the repository is emptied, and nobody asks' => sub {
 	    120, 'a restore test'), '... and the new backup restores');
 };
 
+subtest 'the key of a repository is removed from a node' => sub {
+	my $secrets = $t->node('n1')->state_dir . '/secrets';
+
+	$t->done('an encrypted one', qw(backup setup --yes --test off --also --encrypt),
+	    '--key-file', $t->file('key', 'k' x 40, 0644), $t->scratch('second'));
+	my ($file) = glob "$secrets/repository-*";
+	my $text = FailoverdTest::slurp($file);
+
+	$t->ctl('check');
+	unlink $file or die "$file: $!\n";
+	$t->ctl('check');
+	ok($t->wait_until(sub { FailoverdTest::slurp($file) eq $text }, 60, 'the key'),
+	    'the agent writes it again');
+};
+
 done_testing();

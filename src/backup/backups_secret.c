@@ -21,7 +21,7 @@
 #include "lib/log.h"
 #include "net/password.h"
 
-#define SECRET_PATH "%s/secrets/repository-%016" PRIx64
+#define SECRET_PATH "%s/" REPOSITORY_SECRET_FILE
 
 int
 backups_read_secret(const struct conf *conf, uint64_t mark,

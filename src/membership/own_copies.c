@@ -16,18 +16,26 @@
 #include "lib/fail.h"
 #include "membership/certificate.h"
 
-#define SECRETS_COUNT 5
+#define SECRETS_COUNT (REPOSITORIES_MAX + 5)
 
-static const char *const names[OWN_COPIES_COUNT] = { "secrets/ca.crt",
-	"secrets/ca.key", "secrets/replication_password", "secrets/ssh_key",
+static const char *const names[] = { "secrets/ca.crt", "secrets/ca.key",
+	"secrets/replication_password", "secrets/ssh_key",
 	"secrets/ssh_key.pub", "tls/ca.crt", "tls/node.crt", "tls/node.key" };
+
+static const char *
+name_of(const struct own_copies *copies, size_t i)
+{
+	return i < REPOSITORIES_MAX ? copies->repositories[i] :
+				      names[i - REPOSITORIES_MAX];
+}
 
 static int
 write_again(const struct own_copies *copies, const struct conf *conf,
     size_t from, size_t to, const char **mended, char *errmsg)
 {
 	for (size_t i = from; i < to; i++) {
-		const char *path = PATH_JOIN(conf->state_dir, names[i]);
+		const char *path = PATH_JOIN(conf->state_dir,
+		    name_of(copies, i));
 
 		if (copies->texts[i] == NULL ||
 		    file_has_text(path, copies->texts[i]))
@@ -35,7 +43,7 @@ write_again(const struct own_copies *copies, const struct conf *conf,
 		if (directory_make(PATH_PARENT(path), 0700, errmsg) != 0 ||
 		    file_write_text(path, copies->texts[i], errmsg) != 0)
 			return -1;
-		*mended = names[i];
+		*mended = name_of(copies, i);
 	}
 	return 0;
 }
@@ -70,7 +78,8 @@ own_copies_check(struct own_copies *copies, const struct conf *conf,
 	uint64_t sum = writes;
 
 	for (size_t i = 0; i < OWN_COPIES_COUNT; i++)
-		sum += fingerprint_file(PATH_JOIN(conf->state_dir, names[i]));
+		sum += fingerprint_file(PATH_JOIN(conf->state_dir,
+		    name_of(copies, i)));
 	if (copies->writes != writes)
 		drop_copies(copies);
 	copies->writes = writes;
@@ -86,7 +95,7 @@ own_copies_check(struct own_copies *copies, const struct conf *conf,
 	error[0] = '\0';
 	drop_copies(copies);
 	for (size_t i = 0; i < OWN_COPIES_COUNT; i++)
-		(void)file_load(PATH_JOIN(conf->state_dir, names[i]),
+		(void)file_load(PATH_JOIN(conf->state_dir, name_of(copies, i)),
 		    &copies->texts[i], NULL);
 	return 0;
 }

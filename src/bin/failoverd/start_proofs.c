@@ -7,6 +7,8 @@
  */
 #include "start_proofs.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -202,9 +204,13 @@ void
 start_proofs_turn(struct services *services)
 {
 	const struct membership *files = &services->membership;
-	const unsigned writes = files->secrets.writes + files->certificate.uses;
 	struct server *server = &services->agent.server;
 	struct local *local = server->local;
+	const struct repository *repositories = local->state.repositories;
+	const unsigned writes = files->secrets.writes +
+	    files->certificate.uses +
+	    (unsigned)(repositories[0].spec.secret +
+		3 * repositories[1].spec.secret);
 	struct start_job *job;
 
 	if (local->leaving || local->stopping || local->removed ||
@@ -231,6 +237,11 @@ start_proofs_turn(struct services *services)
 		proof_hurry(&server->proofs, PROOF_AGENT, local->now);
 	if ((job = begin(&jobs[2], services, PROOF_AGENT)) != NULL) {
 		job->writes = writes;
+		for (unsigned i = 0; i < REPOSITORIES_MAX; i++)
+			snprintf(own_copies.repositories[i],
+			    sizeof(own_copies.repositories[i]),
+			    REPOSITORY_SECRET_FILE,
+			    repositories[i].spec.secret);
 		job->store_generation = raftio_store_generation(local->raftio);
 		background_start(local->loop, &job->series, WORKERS_STATE,
 		    test_state, state_tested, job, 0);
