@@ -99,6 +99,21 @@ subtest 'the replication password' => sub {
 	ok($t->wait_until(sub { -s $passfile }, 60, 'the passfile'), 'a lost passfile is written');
 };
 
+subtest 'a standby that would not let the others in' => sub {
+	my $path = $n3->answer('SHOW hba_file');
+	my $rules = slurp($path);
+
+	open my $file, '>', $path or die "$path: $!\n";
+	print $file "host replication all all reject\n$rules";
+	close $file or die "$path: $!\n";
+	$n3->answer('SELECT pg_reload_conf()');
+	ok($t->wait_until(sub { $t->ctl('check');
+	    (proof($n2, 'replication')->{reason} // '') =~ /at n3: .*pg_hba/ }, 60, 'a failure'),
+	    'is found before it is promoted');
+	$t->ctl(qw(reload n3));
+	ok($t->wait_healthy, '... and a reload repairs it');
+};
+
 subtest 'the role of the agents' => sub {
 	$t->sql('n1', 'ALTER ROLE failoverd_agent NOSUPERUSER');
 	ok($t->wait_until(sub { $n1->psql(q{SELECT 1 FROM pg_roles

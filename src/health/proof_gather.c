@@ -23,8 +23,9 @@
 #include "postgres/postgres_conninfo.h"
 #include "postgres/probe_sql.h"
 
-#define ANSWER_MS 2500
-#define PEER_MS	  500
+#define ANSWER_MS     2500
+#define PEER_MS	      500
+#define PEER_EVERY_MS 180000
 /* A new primary first makes its roles and confirms its synchronous standbys. */
 #define ORDER_MS 2000
 /* See commit_run(). */
@@ -235,10 +236,15 @@ replication_done(void *job, const char *error)
 	const bool has_wrong_password = error != NULL &&
 	    strcmp(attempt->sqlstate, "28P01") == 0;
 
-	if (error == NULL) {
+	if (error != NULL)
+		checker->proofs.peer_due = attempt->begun;
+	else if (attempt->servers[1].name[0] != '\0') {
 		checker->proofs.peer++;
-		checker->proofs.restored_epoch = 0;
+		checker->proofs.peer_due = monotime_add_ms(attempt->begun,
+		    PEER_EVERY_MS);
 	}
+	if (error == NULL)
+		checker->proofs.restored_epoch = 0;
 	/* The check "password" then logs in anew, and has the advice. */
 	if (has_wrong_password)
 		checker->login_with = LOGIN_NOT_TRIED;
@@ -272,7 +278,7 @@ aim_at(struct proof_attempt *attempt, unsigned server,
 		    sizeof(member->name));
 }
 
-/* The others take turns, except in the first attempt, which commands wait for. */
+/* The others take turns, but not in the first attempt, which commands wait for. */
 static void
 try_replication(struct checker *checker)
 {
@@ -280,6 +286,11 @@ try_replication(struct checker *checker)
 	const struct server *server = checker->server;
 	const uint32_t self = local_self(checker->local);
 	struct proof_attempt attempt = attempt_new(checker, PROOF_REPLICATION);
+	const struct proof_record *record =
+	    &server->proofs.each[PROOF_REPLICATION];
+	const bool asks_other = record->state != PROOF_AWAITED &&
+	    (record->is_hurried ||
+		!monotime_before(attempt.begun, checker->proofs.peer_due));
 	uint32_t first = server->order->upstream_id;
 
 	attempt.streams = server->looked.receiver_streaming;
@@ -290,8 +301,7 @@ try_replication(struct checker *checker)
 		    checker->local->password);
 	}
 	aim_at(&attempt, 0, state_member(state, first));
-	for (uint32_t i = 0; i < state->member_count &&
-	     server->proofs.each[PROOF_REPLICATION].state != PROOF_AWAITED;
+	for (uint32_t i = 0; asks_other && i < state->member_count;
 	     i++, checker->proofs.peer++) {
 		const struct member *other =
 		    &state->members[checker->proofs.peer % state->member_count];
