@@ -40,4 +40,10 @@ is(waitpid($writer, 1), 0, 'the writer was at work all the time');
 $t->sql($primary, 'INSERT INTO stop DEFAULT VALUES');
 waitpid $writer, 0;
 
+$t->sql($primary, 'CREATE TABLE gone AS SELECT 1', 'CHECKPOINT');
+unlink $t->node($primary)->data_dir . '/' . $t->sql($primary, "SELECT pg_relation_filepath('gone')") or die "$!\n";
+like($t->ctl_text('verify', $primary), qr/^1 .*table public.gone .*missing or empty/, 'but a file that is lost is found');
+$t->sql($primary, 'DROP TABLE gone');
+ok($t->wait_no_finding('page_checksums'), 'until its table is dropped');
+
 done_testing;

@@ -4,9 +4,9 @@
  */
 #include "postgres/postgres_agent_access.h"
 
-#define postgres_connect(pg, kind, errmsg)	((void)(pg), NULL)
-#define postgres_connect_to(pg, target, errmsg) NULL
-#define clock_pause_ms				skip_pause
+#define postgres_connect(pg, kind, errmsg) ((void)(pg), NULL)
+#define postgres_connect_to(...)	   NULL
+#define clock_pause_ms			   skip_pause
 
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/bin/failover-copy/verify_pages.c"
@@ -149,7 +149,7 @@ test_signs(void)
 	for (int i = 0; i <= PAGE_FILES_MAX; i++)
 		write_file(PATH_FORMAT("base/5/%d", 200 + i), 0, 0);
 	after_rounds(3);
-	ok(strstr(part.text, "and over 14 more") != NULL,
+	ok(strstr(part.text, "and over 15 more") != NULL,
 	    "the list is bounded");
 	for (int i = 0; i < PAGE_FILES_MAX; i++)
 		unlink(PATH_FORMAT("%s/base/5/%d", pg.data_dir, 200 + i));

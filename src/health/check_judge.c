@@ -155,9 +155,7 @@ check_judge_pages(const struct state *state, const char *node,
 		clock_local_text(when, sizeof(when), "%Y-%m-%d %H:%M:%S",
 		    part->verified_us / 1000000);
 	if (part->pages == PAGES_CORRUPT)
-		say(finding, CHECK_WARN, fix, "corrupt pages in %s%s", part->text,
-		    part->only_indexes ? "; REINDEX on the primary repairs that" :
-		    "");
+		say(finding, CHECK_WARN, fix, "corrupt pages in %s", part->text);
 	else if (part->pages == PAGES_SUSPECTED)
 		say(finding, CHECK_WARN, fix, "a page has failed its checksum; "
 		    "all pages are being read to find the corrupt ones");

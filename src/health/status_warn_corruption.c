@@ -40,6 +40,7 @@ warn_of_pages(struct assessment *s, const struct member *member,
 	    primary_is_healthy(s->state, s->view, s->local->now) &&
 	    report->more.integrity.pages != PAGES_SUSPECTED;
 	struct check_finding finding = { 0 };
+	const struct member *sound;
 	const char *target;
 
 	check_judge_pages(s->state, member->name, report, &finding);
@@ -57,6 +58,17 @@ warn_of_pages(struct assessment *s, const struct member *member,
 		corruption_in_backup(s->state, s->reign->name, NULL) == 0))
 		status_warn_run(s, CHECK_PAGES,
 		    FAILOVERCTL("reclone %s", member->name), "%s: %s",
+		    member->name, finding.text);
+	else if (can_act && member->id == s->reign->primary_id &&
+	    !report->more.integrity.only_indexes &&
+	    s->state->repositories[0].backup.good_us != 0 &&
+	    !s->state->settings.copy_corrupt_pages &&
+	    !corruption_refuses_copy(s->state, s->view, s->local->now,
+		member->id, &sound))
+		status_warn_run(s, CHECK_PAGES,
+		    FAILOVERCTL("restore --to latest"),
+		    "%s: %s. No node is known to be sound, so take the data "
+		    "from a backup",
 		    member->name, finding.text);
 	else
 		status_warn(s, CHECK_PAGES, "%s: %s. %s%s", member->name,

@@ -18,6 +18,19 @@
 
 #define RELATION MATCH_NUMBER "?(_fsm|_vm|_init)?(." MATCH_NUMBER ")"
 
+/*
+ * Lists the relations whose file is missing, or empty although it cannot be: an
+ * index that is built has a page, and a visibility map shrinks with its table.
+ */
+#define SQL_LOST                                                               \
+	"SELECT file FROM pg_class c, pg_relation_filepath(c.oid) file"        \
+	" WHERE relpersistence = 'p' AND relam < 16384 AND file IS NOT NULL"   \
+	"  AND ($1 = '' OR file = $1) AND c.oid NOT IN"                        \
+	"   (SELECT indexrelid FROM pg_index WHERE NOT indisvalid)"            \
+	"  AND CASE coalesce((pg_stat_file(file, true)).size, -1)"             \
+	"   WHEN -1 THEN true WHEN 0 THEN relkind IN ('i', 'S')"               \
+	"    OR (pg_stat_file(file || '_vm', true)).size > 0 END"
+
 /* ---- the marker ---- */
 
 #define LAYOUT "{s:i,s:i,s:b,s:I,s:I,s:I,s:I,s:I,s:s,s:i,s:o}"
@@ -56,6 +69,7 @@ load(struct page_record *record, const char *state_dir)
 		shorten_copy(page->place.file, sizeof(page->place.file), file);
 		page->place.block = (uint32_t)json_number_of(entry, "block");
 		page->strikes = json_flag(entry, "corrupt") ? PAGE_STRIKES : 0;
+		page->is_lost = json_flag(entry, "lost");
 		record->count++;
 	}
 	json_decref(all);
@@ -71,8 +85,8 @@ save(struct page_record *record, const char *state_dir, char *errmsg)
 
 	for (size_t i = 0; i < record->count; i++)
 		json_object_set_new(pages, record->pages[i].place.file,
-		    json_pack("{s:i,s:b}", "block",
-			record->pages[i].place.block, "corrupt",
+		    json_pack("{s:b,s:i,s:b}", "lost", record->pages[i].is_lost,
+			"block", record->pages[i].place.block, "corrupt",
 			record->pages[i].strikes >= PAGE_STRIKES));
 	all = json_pack(LAYOUT,
 	    MEMBERS(, record, record->overflowed, record->next.file,
@@ -90,9 +104,9 @@ save(struct page_record *record, const char *state_dir, char *errmsg)
 
 /* ---- the listed pages ---- */
 
-/* The file's name has to do if the catalog cannot be read. */
-static void
-name_relation(const struct postgres *pg, struct bad_page *page)
+/* Runs a query, with a file's name as $1, in the database of that file. */
+static PGresult *
+ask_about(const struct postgres *pg, const char *file, const char *sql)
 {
 	char errmsg[ERRMSG_MAX], database[64] = "";
 	PGconn *conn = postgres_connect(pg, SESSION_SUPERUSER, errmsg);
@@ -101,18 +115,27 @@ name_relation(const struct postgres *pg, struct bad_page *page)
 	if (sql_value(conn,
 		"SELECT datname FROM pg_database"
 		" WHERE $1 ~ ('/' || oid || '/[^/]*$')",
-		page->place.file, database, sizeof(database), errmsg) == 0 &&
+		file, database, sizeof(database), errmsg) == 0 &&
 	    database[0] != '\0') {
 		PQfinish(conn);
 		conn = postgres_connect_to(pg,
 		    (struct sql_target){ .database = database }, errmsg);
 	}
-	row = sql_query(conn,
+	row = sql_query(conn, sql, file, errmsg);
+	PQfinish(conn);
+	return row;
+}
+
+/* The file's name has to do if the catalog cannot be read. */
+static void
+name_relation(const struct postgres *pg, struct bad_page *page)
+{
+	PGresult *row = ask_about(pg, page->place.file,
 	    "SELECT format('%s in database %I', pg_describe_object(c.tableoid,"
 	    "  coalesce(t.oid, c.oid), 0), current_database()), c.relkind"
 	    " FROM pg_class c LEFT JOIN pg_class t ON t.reltoastrelid = c.oid"
-	    " WHERE pg_relation_filepath(c.oid) = substring($1, '.*/\\d+')",
-	    page->place.file, errmsg);
+	    " WHERE pg_relation_filepath(c.oid) = substring($1, '.*/\\d+')");
+
 	if (PQntuples(row) > 0) {
 		shorten_copy(page->relation, sizeof(page->relation),
 		    PQgetvalue(row, 0, 0));
@@ -120,7 +143,16 @@ name_relation(const struct postgres *pg, struct bad_page *page)
 		page->is_index = PQgetvalue(row, 0, 1)[0] == 'i';
 	}
 	PQclear(row);
-	PQfinish(conn);
+}
+
+static enum page_result
+recheck_lost(const struct postgres *pg, const char *file)
+{
+	PGresult *rows = ask_about(pg, file, SQL_LOST);
+	const int count = rows != NULL ? PQntuples(rows) : -1;
+
+	PQclear(rows);
+	return count < 0 ? PAGE_FAILED : count > 0 ? PAGE_BAD : PAGE_FILE_ENDED;
 }
 
 static void
@@ -139,14 +171,19 @@ recheck(struct page_record *record, const struct postgres *pg,
 	const bool is_corrupt = page->strikes >= PAGE_STRIKES;
 	char errmsg[ERRMSG_MAX];
 	int64_t budget = INT64_MAX;
-	lsn_t lsn;
-	const enum page_result result = page_scan_file(pg->data_dir,
-	    &round->format, &page->place, &budget, &lsn, errmsg);
+	lsn_t lsn = { 0 };
+	const enum page_result result = page->is_lost ?
+	    recheck_lost(pg, page->place.file) :
+	    page_scan_file(pg->data_dir, &round->format, &page->place, &budget,
+		&lsn, errmsg);
 
 	/* The damage may have moved with its file, as in a major upgrade. */
 	if (result == PAGE_FILE_ENDED && (is_corrupt || record->overflowed))
 		want(record,
 		    record->overflowed ? READ_SUSPECTED : READ_ROUTINE);
+	/* A page that cannot be judged must not keep the read from ending. */
+	if (result == PAGE_FAILED && !is_corrupt)
+		page->strikes = 0;
 	if (result != PAGE_BAD)
 		return result != PAGE_FILE_ENDED;
 	if (!is_corrupt && record->reading != READ_SUSPECTED &&
@@ -164,23 +201,56 @@ recheck(struct page_record *record, const struct postgres *pg,
 }
 
 static void
-note_bad_page(struct page_record *record)
+note_bad_page(struct page_record *record, const struct page_place *place,
+    bool is_lost)
 {
-	for (size_t i = 0; i < record->count; i++)
-		if (strcmp(record->pages[i].place.file, record->next.file) ==
-		    0) {
-			if (record->next.block < record->pages[i].place.block)
-				record->pages[i].place = record->next;
-			return;
-		}
+	for (size_t i = 0; i < record->count; i++) {
+		struct bad_page *page = &record->pages[i];
+
+		if (strcmp(page->place.file, place->file) != 0)
+			continue;
+		if (place->block < page->place.block)
+			page->place = *place;
+		return;
+	}
 	if (record->count == PAGE_FILES_MAX)
 		record->overflowed = true;
 	else
 		record->pages[record->count++] = (struct bad_page){
-			.place = record->next,
+			.place = *place,
+			.is_lost = is_lost,
 			.strikes = RULE_OFF("page-read-again") ? PAGE_STRIKES :
 								 1
 		};
+}
+
+/* A session in a template would hold up CREATE DATABASE. */
+static void
+find_lost_files(struct page_record *record, const struct postgres *pg)
+{
+	PGresult *databases = ask_about(pg, "",
+	    "SELECT datname FROM pg_database WHERE $1 = '' AND datallowconn"
+	    " AND NOT datistemplate AND datconnlimit <> -2");
+	char errmsg[ERRMSG_MAX];
+
+	for (int i = 0; i < PQntuples(databases); i++) {
+		PGconn *conn = postgres_connect_to(pg,
+		    (struct sql_target){
+			.database = PQgetvalue(databases, i, 0) },
+		    errmsg);
+		PGresult *rows = sql_query(conn, SQL_LOST, "", errmsg);
+
+		for (int k = 0; k < PQntuples(rows); k++) {
+			struct page_place place = { 0 };
+
+			shorten_copy(place.file, sizeof(place.file),
+			    PQgetvalue(rows, k, 0));
+			note_bad_page(record, &place, true);
+		}
+		PQclear(rows);
+		PQfinish(conn);
+	}
+	PQclear(databases);
 }
 
 /* ---- the read ---- */
@@ -227,6 +297,8 @@ read_on(struct page_record *record, const struct postgres *pg,
 	int ended = 0;
 	lsn_t lsn;
 
+	if (record->next.file[0] == '\0' && budget > 0)
+		find_lost_files(record, pg);
 	while (ended == 0 && budget > 0) {
 		const enum page_result result = record->next.file[0] == '\0' ?
 		    PAGE_FILE_ENDED :
@@ -236,7 +308,7 @@ read_on(struct page_record *record, const struct postgres *pg,
 		if (result == PAGE_FAILED)
 			return -1;
 		if (result == PAGE_BAD)
-			note_bad_page(record);
+			note_bad_page(record, &record->next, false);
 		if (result != PAGE_BUDGET_SPENT)
 			ended = find_next_file(record, pg, errmsg);
 	}
@@ -319,6 +391,7 @@ void
 page_record_report(const struct page_record *record,
     struct report_integrity *part)
 {
+	const struct bad_page *first = NULL;
 	unsigned count = 0;
 
 	part->is_reading = record->reading + record->wanted != READ_NONE;
@@ -333,16 +406,23 @@ page_record_report(const struct page_record *record,
 		if (page->strikes < PAGE_STRIKES)
 			continue;
 		part->only_indexes &= page->is_index;
-		if (count++ < 2)
-			text_join(part->text, sizeof(part->text), ", ",
-			    "%s (file %s, block %u)",
-			    page->relation[0] != '\0' ? page->relation :
-							"a relation",
-			    page->place.file, page->place.block);
+		if (count++ == 0)
+			first = page;
 	}
-	if (count > 2)
+	if (first != NULL)
+		shorten_format(part->text, sizeof(part->text), "%s (file %s%s)",
+		    first->relation[0] != '\0' ? first->relation : "a relation",
+		    first->place.file,
+		    first->is_lost ?
+			" is missing or empty" :
+			PATH_FORMAT(", block %u", first->place.block));
+	if (count > 1)
 		text_append(part->text, sizeof(part->text), " and %s%u more",
-		    record->overflowed ? "over " : "", count - 2);
+		    record->overflowed ? "over " : "", count - 1);
+	if (first != NULL && part->only_indexes)
+		text_append(part->text, sizeof(part->text),
+		    "; on the primary, run REINDEX INDEX%s",
+		    strchrnul(first->relation, ' '));
 	if (count > 0)
 		part->pages = PAGES_CORRUPT;
 	else if (record->reading == READ_SUSPECTED ||
