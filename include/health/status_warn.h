@@ -136,6 +136,8 @@ void status_warn_of_manager(struct assessment *s, const struct member *member,
 
 /* ---- status_advice.c ---- */
 void status_advise_way_on(struct assessment *s);
+/* Returns the next command towards a restored database, or NULL without backups. */
+const char *status_way_to_restore(const struct assessment *s);
 /* Writes the command with which "fit" synchronous standbys are enough. */
 void status_ask_less(uint32_t fit, bool any_site_helps,
     char command[TEXT_MAX_LEN]);

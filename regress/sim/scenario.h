@@ -104,6 +104,7 @@
 	X(setting_reset)						\
 	/* scenario_corruption.c */					\
 	X(corrupt_standby) X(corrupt_primary) X(other_collation)	\
+	X(files_removed_standbys_first)					\
 	/* scenario_sweep.c */						\
 	X(seal_host_dies) X(seal_agent_dies) X(seal_coordinator_dies)	\
 	X(promotion_host_dies) X(promotion_agent_dies)			\

@@ -74,6 +74,22 @@ scenario_files_removed_everywhere(void)
 	end_well();
 }
 
+/* The same, but the standbys notice first. */
+void
+scenario_files_removed_standbys_first(void)
+{
+	begin(DURABILITY_PREFERRED);
+	standby(0)->damage = standby(1)->damage = DAMAGE_REMOVED;
+	run_ms(1000);
+	old->damage = DAMAGE_REMOVED;
+	run_ms(30000);
+	for (uint32_t i = 0; i < 2; i++)
+		expect(member_of_node(standby(i))->reclone_us == 0,
+		    "nobody copies the primary");
+	old->damage = standby(0)->damage = standby(1)->damage = DAMAGE_NONE;
+	end_well();
+}
+
 /* Only the lost primary still has all files, so the cluster waits for it. */
 void
 scenario_files_removed_on_standbys(void)

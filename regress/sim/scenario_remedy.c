@@ -6,10 +6,11 @@
 
 #include <string.h>
 
+#include "core/login_check.h"
 #include "core/remedy.h"
 
 /* The simulated clone_timeout is 8 s, and all remedies take less than twice that. */
-#define ALL_MS 30000
+#define ALL_MS INT64_C(30000)
 
 static struct node *patient;
 static uint64_t life;
@@ -126,6 +127,7 @@ scenario_remedy_keeps_writes(void)
 	end_well();
 }
 
+/* Replay is paused, the link cut, failover paused, or the primary unhealthy. */
 static void
 not_its_fault_at(uint32_t point)
 {
@@ -138,7 +140,12 @@ not_its_fault_at(uint32_t point)
 		pg_set_replay(patient, true, 0);
 	else if (point == 1)
 		cut_link(patient, primary());
-	else {
+	else if (point == 3) {
+		primary()->refuses_logins = true;
+		standby(0)->refuses_logins = standby(1)->refuses_logins = true;
+		run_ms(2 * (int64_t)LOGIN_LASTING_MS);
+		patient->pg.replay_stands = true;
+	} else {
 		pause.u.paused_until_us = INT64_MAX;
 		propose(&pause);
 		patient->pg.replay_stands = true;
@@ -149,8 +156,10 @@ not_its_fault_at(uint32_t point)
 	pause.u.paused_until_us = 0;
 	propose(&pause);
 	net_heal();
+	primary()->refuses_logins = false;
+	standby(0)->refuses_logins = standby(1)->refuses_logins = false;
 	run_ms(ALL_MS);
-	expect(is_restarted() == (point == 2) && !is_cloned(),
+	expect(is_restarted() == (point >= 2) && !is_cloned(),
 	    "and afterwards gets only what it needs");
 	end_well();
 }
@@ -158,7 +167,7 @@ not_its_fault_at(uint32_t point)
 void
 scenario_remedy_not_its_fault(void)
 {
-	sweep(3, not_its_fault_at);
+	sweep(4, not_its_fault_at);
 }
 
 static void

@@ -167,6 +167,24 @@ name_data_set_aside(struct assessment *s)
 	}
 }
 
+const char *
+status_way_to_restore(const struct assessment *s)
+{
+	struct database_verdict verdict;
+	struct decide_input input;
+
+	if (s->stale || !repository_is_set(s->state, 0))
+		return NULL;
+	if (s->state->restore.step == RESTORE_NONE)
+		return "failoverctl restore --to latest";
+	coordinator_input(s->parts->coordinator, &input);
+	if (restore_judge_accept(&input, false, &verdict))
+		return "failoverctl restore --accept";
+	return restore_judge_accept(&input, true, &verdict) ?
+	    "failoverctl restore --accept --accept-data-loss" :
+	    "failoverctl restore";
+}
+
 static void
 advise_promotion(struct assessment *s)
 {
@@ -186,9 +204,13 @@ advise_promotion(struct assessment *s)
 		return;
 	name_data_set_aside(s);
 	best = try_failover(&input, 0, true);
-	if (best == 0)
-		(void)advise_any_lifting(s, &input, true);
-	else
+	if (best == 0 && !advise_any_lifting(s, &input, true) &&
+	    status_way_to_restore(s) != NULL)
+		status_warn_run(s, FINDING_takeover_lossy,
+		    status_way_to_restore(s),
+		    "no node can take over. Bring back the missing nodes and "
+		    "disks. If they are lost, a backup can be restored");
+	else if (best != 0)
 		status_warn(s, FINDING_takeover_lossy,
 		    "no node takes over, because none is certain to have every "
 		    "commit. Bring back the missing nodes and disks. If they "

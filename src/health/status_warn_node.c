@@ -90,6 +90,23 @@ warn_of_checks(struct assessment *s, const struct member *member,
 	warn_of_logins(s, member, report);
 }
 
+/* A node that is silent may come back with all its files. */
+static bool
+has_sound_node(const struct assessment *s)
+{
+	for (uint32_t i = 0; i < s->state->member_count; i++) {
+		const struct member *member = &s->state->members[i];
+		const struct hearing *hearing = view_of(s->view, member->id);
+
+		if (member->has_data &&
+		    (hearing == NULL ||
+			(!damage_is_reported(&hearing->report) &&
+			    hearing->report.pg_state != PG_ABSENT)))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Warns about missing or inaccessible data files.  Returns true if it did,
  * since that explains the node's other problems.
@@ -106,7 +123,10 @@ warn_of_damage(struct assessment *s, const struct member *member,
 	if (!damage_is_reported(report) || member->reclone != 0)
 		return false;
 	if (member->id == s->reign->primary_id)
-		status_warn_run(s, FINDING_data_damaged, "failoverctl explain",
+		status_warn_run(s, FINDING_data_damaged,
+		    removed && !has_sound_node(s) && status_way_to_restore(s) ?
+			status_way_to_restore(s) :
+			"failoverctl explain",
 		    "%s: %s. A standby will take over if possible; otherwise "
 		    "%s",
 		    member->name, health->damage_text,
@@ -195,7 +215,7 @@ warn_of_standby(struct assessment *s, const struct member *member,
 		    "%s cannot follow the primary: %s", member->name, lacks);
 		return;
 	}
-	warning.command = report->receiver_streaming ?
+	warning.command = report->receiver_streaming || member->reclone != 0 ?
 	    NULL :
 	    FAILOVERCTL("rejoin %s --dry-run", member->name);
 	/* A message that names a command asks the operator to act. */

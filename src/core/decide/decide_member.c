@@ -641,7 +641,10 @@ decide_reclone(const struct facts *f, struct decision *d,
 	const struct hearing *hearing;
 	uint32_t i;
 
-	if (!decide_primary_can_be_copied(f))
+	/* What removed a standby's files may have run on the primary too. */
+	if (!decide_primary_can_be_copied(f) ||
+	    (f->primary->report.more.health.damage == DAMAGE_SUSPECTED &&
+	    !RULE_OFF("suspect-not-copied")))
 		return false;
 	for (i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];

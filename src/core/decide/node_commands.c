@@ -10,7 +10,6 @@
 #include "core/copies.h"
 #include "core/corruption.h"
 #include "core/damage.h"
-#include "decide_maintenance.h"
 #include "core/forecast_change.h"
 #include "core/late_commits.h"
 #include "core/primary_health.h"
@@ -18,6 +17,7 @@
 #include "core/rejoin.h"
 #include "core/remedy.h"
 #include "database_internal.h"
+#include "decide_maintenance.h"
 
 #define WHY "Run failoverctl status to see why."
 
