@@ -32,6 +32,24 @@ sound_successor(const struct assessment *s, const struct report *primary)
 }
 
 static void
+advise_restore(struct assessment *s, const char *text)
+{
+	if (s->state->restore.step == RESTORE_NONE)
+		status_warn_run(s, CHECK_PAGES,
+		    FAILOVERCTL("restore --to latest"),
+		    "%s: %s. No node is known to be sound, so take the data "
+		    "from a backup",
+		    s->subject->name, text);
+	else
+		status_warn_run(s, CHECK_PAGES, FAILOVERCTL("restore"),
+		    "%s: %s. Take the table from the restored copy once that "
+		    "is "
+		    "ready, or discard all later commits with failoverctl "
+		    "restore --accept",
+		    s->subject->name, text);
+}
+
+static void
 warn_of_pages(struct assessment *s, const struct member *member,
     const struct report *report)
 {
@@ -65,11 +83,7 @@ warn_of_pages(struct assessment *s, const struct member *member,
 	    !s->state->settings.copy_corrupt_pages &&
 	    !corruption_refuses_copy(s->state, s->view, s->local->now,
 		member->id, &sound))
-		status_warn_run(s, CHECK_PAGES,
-		    FAILOVERCTL("restore --to latest"),
-		    "%s: %s. No node is known to be sound, so take the data "
-		    "from a backup",
-		    member->name, finding.text);
+		advise_restore(s, finding.text);
 	else
 		status_warn(s, CHECK_PAGES, "%s: %s. %s%s", member->name,
 		    finding.text,
