@@ -80,7 +80,8 @@ my %FILES = (
 	],
 	agent => [
 		[ 3, 'failoverd.conf', 'garbled', 'failoverd.conf', by_hand => 1 ],
-		[ 3, 'state-directory', 'owner', 'state', called => 'state directory' ],
+		[ 3, 'state-directory', 'owner', 'state', called => 'state directory',
+		    by_hand => 1 ],
 		[ 3, 'replicated-log', 'garbled', 'state/state.[0-9]*' ],
 		[ 1, 'incarnation', 'removed', 'state/incarnation' ],
 		[ 1, 'wal_position', 'garbled', 'state/wal_position' ],

@@ -109,7 +109,7 @@ sub damage_file
 	$ACTIONS{$action}->($path) or die "$path could not be $action\n";
 	return (any_of($path, $case->{called}, $path =~ m{/data/(.*)},
 	    grep { /[._]/ } basename($path)),
-	    $case->{by_hand} || $action !~ /removed|emptied|garbled/ ? $undo : undef);
+	    $case->{by_hand} && (defined $text || $action eq 'removed') || $action !~ /removed|emptied|garbled/ ? $undo : undef);
 }
 
 # --- Processes ------------------------------------------------------------

@@ -10,7 +10,7 @@ package SabotageOracle;
 use strict;
 use warnings;
 
-use List::Util qw(first uniq);
+use List::Util qw(first max uniq);
 use Text::ParseWords qw(shellwords);
 
 use FailoverdTest qw(slurp);
@@ -18,11 +18,11 @@ use SabotageTest;
 
 use constant {
 	STEPS => 3,
-	EVIDENCE => 65,		# seconds until status must know of a fault
-	SETTLED => 16,		# ... without a warning, which is a round of checks
-	READING => 10,		# ... for which a warning stands before a person acts
-	UNADVISED => 150,	# ... and before one without advice must have gone
-	UNDER_WAY => 420,	# ... and the same if status says that work is under way
+	EVIDENCE => SabotageTest::REAL_TIME ? 65 : 20,	# seconds until status must know
+	SETTLED => 8,		# ... without a warning after the last one
+	READING => 6,		# ... for which a warning stands before a person acts
+	UNADVISED => SabotageTest::REAL_TIME ? 180 : 75,	# ... until one without advice has gone
+	UNDER_WAY => 240,	# ... and the same if status says that work is under way
 };
 
 # These commands change nothing, so what they print counts as advice too.
@@ -60,8 +60,12 @@ sub warnings
 
 	return grep { $_->{severity} ne 'notice' || $_->{in_progress} } @{$status->{warnings}}
 	    if $status;
-	return map { { code => '', subject => $_->name, run_on => $_->name,
-	    text => join ' ', ($_->ctl('status'))[ 1, 2 ] } } $t->nodes;
+	return map {
+		my (undef, $table, $error) = $_->ctl('status');
+
+		+{ code => '', subject => $_->name, run_on => $_->name, text => $error,
+		    in_progress => $table ne '' };
+	} $t->nodes;
 }
 
 # Returns the commands in a text.  In a sentence, a command ends before the first
@@ -111,7 +115,8 @@ sub run
 }
 
 # Returns what a person would do about a warning: "undo", a command or nothing.  Its
-# own command or SQL comes first, then the damage if it is named, then other commands.
+# own command or SQL comes first, then the damage if it is named.  The other commands
+# of the text depend on conditions, and count only if no warning has better advice.
 sub advice
 {
 	my ($self, $warning, $text, @commands) = @_;
@@ -122,6 +127,7 @@ sub advice
 
 	return $own if $own;
 	return 'undo' if $self->{undo} && $text =~ $self->{names};
+	return if $self->{is_first_glance};
 	@commands = grep { $is_new->() } uniq @commands, $self->commands_in($text);
 	for my $command (sort { ($a =~ $LOOKS) <=> ($b =~ $LOOKS) } @commands) {
 		return $command if $command !~ $LOOKS;
@@ -193,8 +199,8 @@ sub line_of
 sub follow_status
 {
 	my ($self) = @_;
-	my ($seen, $changed, %since) = ('?');
-	my ($acted, $under_way, $next_reading) = (now(), 0, 0);
+	my ($seen, $changed, %since, %known) = ('?');
+	my ($acted, $news, $under_way, $next_reading) = (now(), 0, 0, 0);
 
 	for (;; Time::HiRes::sleep(1)) {
 		$self->{t}->supervise;
@@ -211,13 +217,17 @@ sub follow_status
 			next;
 		}
 		$under_way = now() if @standing < @warnings;
-		my @read = grep { now() > $since{ key_of($_) } + READING } @standing;
-		if (@read && now() > $next_reading) {
-			$acted = now() if $self->step(@read);
+		$news = now() if grep { !$known{$_}++ } keys %since;
+		if (now() > $next_reading && grep { now() > $since{ key_of($_) } + READING } @standing) {
+			$acted = now() if first {
+				local $self->{is_first_glance} = $_;
+				$self->step(@standing);
+			} 1, 0;
 			$next_reading = now() + 2 * READING;
 		}
 		die 'no way on from: ' . line_of($standing[0] // $warnings[0]) . "\n"
-		    if now() > $acted + (now() < $under_way + READING ? UNDER_WAY : UNADVISED);
+		    if now() > $acted + UNDER_WAY ||
+		    now() > max($acted, $news) + UNADVISED && now() > $under_way + READING;
 	}
 	return;
 }
@@ -339,6 +349,7 @@ sub judge
 	my ($self) = @_;
 	my $t = $self->{t};
 
+	$t->outlast_archive_timeout;
 	$self->follow_status;
 	if ($self->{case}{evidence}) {
 		$self->say($t->run_schedule($self->{case}));

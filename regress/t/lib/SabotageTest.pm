@@ -19,6 +19,8 @@ use parent 'GatewayTest';
 use constant {
 	ORDERS => 2000,		# rows of the table that never changes
 	GATEWAY => 'app',
+	# Otherwise the proofs are gathered, and remedies tried, sooner than usual.
+	REAL_TIME => !!$ENV{SABOTAGE_REAL_TIME},
 };
 
 our ($BIN) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin';
@@ -47,7 +49,8 @@ sub new
 	my $self = $class->SUPER::new(nodes => 3, conf => { log_level => 'info' },
 	    initdb_options => ['--wal-segsize=1'],
 	    parameters => { shared_buffers => '8MB', min_wal_size => '2MB' },
-	    settings => { pool_roles => 'app', server_certificates => 'on' });
+	    settings => { pool_roles => 'app', server_certificates => 'on',
+	    REAL_TIME ? () : (heartbeat => '500ms', clone_timeout => '30s') });
 
 	# The files go with the namespace, and other tests look for secrets.
 	$self->forget;
@@ -171,6 +174,7 @@ sub start_copy
 	$self->wait_status(sub {
 		return !@{$_[0]{warnings}} && grep { $_->{path} eq 'ok' } @{$_[0]{gateways}};
 	}, 120, 'no warning') or die "the copy has warnings\n";
+	$self->{first_primary} = $self->primary_node;
 	return $self;
 }
 
@@ -221,14 +225,17 @@ sub start_agent
 	my ($self, $node) = @_;
 	my $name = $node->name;
 	my $from = length $self->log_of($name);
+	my @others = $self->pids_on($name, qr{/failoverd -c});
 
 	$self->run_ok(10, qw(install -d -m 700 -o), $self->{user}, $_)
 	    for grep { !-e } $node->state_dir, $node->run_dir;
 	$self->spawn($name, qw(nice -n -10), $self->on_host($name),
-	    'FAILOVERD_CONFIG=' . $node->conf, $self->bin_dir . '/failoverd', '-c', $node->conf);
+	    'FAILOVERD_CONFIG=' . $node->conf, REAL_TIME ? () : 'TEST_PROOF_MS=8000',
+	    $self->bin_dir . '/failoverd', '-c', $node->conf);
 	my $ended;
 	$self->wait_until(sub {
-		return ($ended = $self->has_ended($name)) || $self->ask_agent($node, 'ping', 2);
+		return ($ended = $self->has_ended($name)) ||
+		    !@others && $self->ask_agent($node, 'ping', 2);
 	}, 0, "the agent of $name") or $ended = 1;
 	return $ended ? (1, substr $self->log_of($name), $from) : (0, '');
 }
@@ -278,6 +285,16 @@ sub wait_until
 }
 
 # --- Backups and pages ----------------------------------------------------
+
+# Ends the WAL file, as archive_timeout would within a minute, if the primary answers.
+sub outlast_archive_timeout
+{
+	my ($self) = @_;
+
+	return if REAL_TIME;
+	return $self->spawn('switch', $self->on_host('sw'),
+	    $self->psql_argv($self->{first_primary}, 'shop', 'SELECT pg_switch_wal()'));
+}
 
 # Asks for what a schedule would do only after an hour or more.  Only the weekly
 # test reads the contents of a backup.
