@@ -18,6 +18,8 @@
 /* Some WAL files are briefly overdue after every failover. */
 #define OVERDUE_MS   20000
 #define HOLE_WARN_US INT64_C(86400000000)
+/* A new backup ends the warning, but not before it has raised an alarm. */
+#define HOLE_ALARM_US INT64_C(30000000)
 /* A backup is late if it has not started this long after it was due. */
 #define LATE_US INT64_C(3600000000)
 /*
@@ -87,10 +89,13 @@ static void
 warn_of_gap(struct assessment *s, const struct archived_range *range)
 {
 	const uint32_t bytes = s->state->archived.segment_bytes;
+	const bool has_new_backup = s->state->repositories[0].backup.good_us >
+	    range->lost_us;
 	char first[WAL_NAME_MAX], last[WAL_NAME_MAX];
 
 	if (range->lost_us == 0 ||
-	    clock_wall_us() - range->lost_us >= HOLE_WARN_US)
+	    clock_wall_us() - range->lost_us >=
+		(has_new_backup ? HOLE_ALARM_US : HOLE_WARN_US))
 		return;
 	wal_name(range->wal, bytes, first);
 	wal_name(wal_last_file(range->wal, bytes), bytes, last);
