@@ -19,11 +19,13 @@
 #include "lib/background.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
+#include "lib/fingerprint.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
 #include "net/server_ca.h"
 
-#define AGAIN_MS 300
+#define CHECK_EVERY_MS 5000
+#define AGAIN_MS       300
 
 static json_t *
 members_json(const struct server *server)
@@ -196,10 +198,34 @@ show_server_ca(const struct files_update *u, unsigned number, char *errmsg)
 	    errmsg);
 }
 
+static uint64_t
+fingerprint(const struct backups *backups)
+{
+	static const char *const names[] = { "node.conf", "cluster.json", "ssh",
+		OWNER_CHECK_LINK, "repository1.conf", "repository2.conf" };
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < COUNT_OF(names); i++)
+		sum += fingerprint_file(PATH_JOIN(backups->dir, names[i]));
+	return sum;
+}
+
+static int
+check_run(void *job, char *errmsg)
+{
+	const struct backups *backups = job;
+
+	return fingerprint(backups) == backups->fingerprint ?
+	    0 :
+	    fail(errmsg, "files in \"%s\" have changed", backups->dir);
+}
+
 static int
 update_run(void *job, char *errmsg)
 {
 	const struct files_update *u = job;
+	const bool was_whole = u->makes_directory ||
+	    fingerprint(u->backups) == u->backups->fingerprint;
 
 	if ((u->makes_directory &&
 		make_directory(u->backups, &u->conf, errmsg) != 0) ||
@@ -211,6 +237,7 @@ update_run(void *job, char *errmsg)
 		    (u->server_ca.value[0] != '\0' &&
 			show_server_ca(u, i, errmsg) != 0))
 			return -1;
+	u->backups->fingerprint = was_whole ? fingerprint(u->backups) : 0;
 	return 0;
 }
 
@@ -400,6 +427,18 @@ follow_paths(struct backups *backups)
 }
 
 static void
+check_done(void *job, const char *error)
+{
+	struct backups *backups = job;
+
+	if (error == NULL || backups->writing.busy)
+		return;
+	log_info("backup", "%s; writing them again", error);
+	memset(backups->written, 0, sizeof(backups->written));
+	backups->prepared = false;
+}
+
+static void
 begin_update(struct backups *backups)
 {
 	struct files_update u = { .backups = backups,
@@ -421,6 +460,11 @@ backups_files_follow(struct backups *backups)
 	follow_paths(backups);
 	if (!backups->writing.busy && is_due(backups))
 		begin_update(backups);
+	if (!backups->writing.busy && backups->prepared &&
+	    background_is_due(&backups->checking, backups->local->now,
+		CHECK_EVERY_MS))
+		(void)background_try(backups->local->loop, &backups->checking,
+		    WORKERS_RUN, check_run, check_done, backups, 0);
 	return !backups->writing.busy;
 }
 

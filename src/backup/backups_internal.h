@@ -74,7 +74,9 @@ struct backups {
 	/* The files name these two paths, which a major upgrade changes. */
 	char data_dir[CONF_PATH_MAX], bin_dir[CONF_PATH_MAX];
 	char node[NAME_MAX_LEN + 1];
-	struct background writing;
+	struct background writing, checking;
+	/* of the files as they were written; only WORKERS_RUN uses it */
+	uint64_t fingerprint;
 	/* error of the last attempt to write the files, or "" */
 	char files_error[ERRMSG_MAX];
 	char *cluster; /* text of cluster.json */

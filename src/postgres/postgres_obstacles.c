@@ -76,16 +76,18 @@ is_directory_unused(const struct postgres *pg)
 const char *
 postgres_make_directories(const struct postgres *pg)
 {
-	static const char *const names[] = { "pg_dynshmem",
-		"pg_logical/snapshots", "pg_notify", "pg_serial",
-		"pg_snapshots", "pg_stat", "pg_stat_tmp", "pg_subtrans",
-		"pg_wal/archive_status" };
+	static const char *const names[] = { "pg_logical",
+		"pg_logical/mappings", "pg_dynshmem", "pg_logical/snapshots",
+		"pg_notify", "pg_serial", "pg_snapshots", "pg_stat",
+		"pg_stat_tmp", "pg_subtrans", "pg_wal/archive_status" };
 	const char *made = NULL;
 	struct stat st;
 
 	if (stat(PATH_JOIN(pg->data_dir, "global"), &st) != 0)
 		return NULL;
-	for (size_t i = 0; i < COUNT_OF(names); i++) {
+	/* Only a running server still has the replication origins to save. */
+	for (size_t i = postgres_is_running(pg, NULL) ? 0 : 2;
+	     i < COUNT_OF(names); i++) {
 		const char *path = PATH_JOIN(pg->data_dir, names[i]);
 
 		if (mkdir(path, 0700) == 0 &&

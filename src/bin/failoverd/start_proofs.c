@@ -16,10 +16,13 @@
 #include "configuration/start_test.h"
 #include "consensus/store.h"
 #include "core/texts.h"
+#include "execute/execute.h"
 #include "host/directories.h"
 #include "lib/background.h"
 #include "lib/child.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "lib/marker.h"
 #include "lib/secret.h"
@@ -29,7 +32,9 @@
 #include "services.h"
 #include "shutdown.h"
 
-#define PROGRAM_MS 20000
+#define PROGRAM_MS  20000
+#define RELOADS_MAX 5
+#define OWN_HEAD    "# Written by failoverd"
 
 /* A worker owns all of this but the series while the series is busy. */
 static struct start_job {
@@ -44,6 +49,7 @@ static struct start_job {
 	lsn_t wal_end;
 	uint64_t store_generation;
 	bool store_is_damaged;
+	bool is_standby, needs_reload;
 	unsigned writes;
 	const char *mended; /* a file that was made again */
 } jobs[3];
@@ -74,12 +80,57 @@ note(void *arg, const char *error)
 
 /* ---- PostgreSQL ---- */
 
+static bool
+begins_with(const char *path, const char *start, mode_t forbidden)
+{
+	char head[sizeof(OWN_HEAD)];
+	struct stat st;
+
+	return stat(path, &st) == 0 && (st.st_mode & forbidden) == 0 &&
+	    file_read_head(path, head, strlen(start) + 1) > 0 &&
+	    strcmp(head, start) == 0;
+}
+
+/* libpq ignores a password file that others can read. */
+static bool
+has_own_files(const struct postgres *pg, bool is_standby)
+{
+	return begins_with(pg->owned_file, OWN_HEAD, 0) &&
+	    begins_with(pg->hba_file, OWN_HEAD, 0) &&
+	    (!is_standby || begins_with(pg->passfile, "*:*:*:", 077));
+}
+
 static int
 test_start(void *arg, char *errmsg)
 {
-	const struct start_job *job = arg;
+	struct start_job *job = arg;
 
+	job->needs_reload = !has_own_files(&job->pg, job->is_standby);
 	return start_test_run(&start_test, &job->pg, job->postmaster, errmsg);
+}
+
+/*
+ * A reload writes all files that the agent makes for PostgreSQL.  It writes no
+ * password file for a standby that has no upstream, so the attempts are limited.
+ */
+static void
+start_tested(void *arg, const char *error)
+{
+	static unsigned reloads;
+	const struct start_job *job = arg;
+	struct server *server = &job->services->agent.server;
+
+	if (!job->needs_reload)
+		reloads = 0;
+	else if (reloads < RELOADS_MAX && !server->local->state.watch.on) {
+		reloads++;
+		log_warning("repair",
+		    "a file for PostgreSQL in \"%s\" is missing or damaged; "
+		    "writing it again",
+		    job->conf.state_dir);
+		execute_reload(server->execute);
+	}
+	note(arg, error);
 }
 
 static int
@@ -132,6 +183,8 @@ test_programs(void *arg, char *errmsg)
 	char *error = agent_test.error;
 
 	if (directories_check(conf, geteuid(), false, errmsg) != 0 ||
+	    directory_make(PATH_JOIN(conf->state_dir, MARKERS), 0700, errmsg) !=
+		0 ||
 	    recovery_files_check_access(conf->state_dir, "@(lock|" MARKERS ")",
 		errmsg) != 0 ||
 	    recovery_files_check_access(conf->state_dir, MARKERS "/*", errmsg))
@@ -216,9 +269,14 @@ start_proofs_turn(struct services *services)
 	if (local->leaving || local->stopping || local->removed ||
 	    local_self(local) == 0 || services->leave == NULL)
 		return;
-	if ((job = begin(&jobs[0], services, PROOF_START)) != NULL)
+	if ((job = begin(&jobs[0], services, PROOF_START)) != NULL) {
+		const struct reign *reign = state_reign(&local->state);
+
+		job->is_standby = state_phase(&local->state) == REIGN_OPEN &&
+		    reign->primary_id != local_self(local);
 		background_start(local->loop, &job->series, WORKERS_INSPECT,
-		    test_start, note, job, 0);
+		    test_start, start_tested, job, 0);
+	}
 	if ((job = begin(&jobs[1], services, PROOF_RECOVERY)) != NULL) {
 		struct report report = { 0 };
 
