@@ -62,7 +62,7 @@ MUTANTS		= $(addprefix obj/mutants/,sim raft_test gate_test \
 		  archive_test decide_test decide_member_test rejoin_test \
 		  reach_test rewind_rule_test changed_pages_test \
 		  replay_check_test postgres_wal_tail_test sync_steps_test \
-		  wal_end_test copies_test \
+		  wal_end_test copies_test crash_loop_test \
 		  refusal_test decide_sync_test decide_job_test decide_restore_test \
 		  decide_upgrade_test \
 		  handover_test handover_steps_test wal_memory_test losses_test \
@@ -134,7 +134,8 @@ obj/regress/unit/starting_server_test: LDFLAGS += -Wl,--wrap=file_load
 $(patsubst %,obj/regress/unit/%_steps_test,promote seal sync) \
     obj/mutants/sync_steps_test: LDFLAGS += -Wl,--wrap=run_find
 # See unit/wrap.h.
-$(patsubst %,obj/regress/unit/%_test,assessment corrupt_nodes status): LDFLAGS += $(shell \
+$(patsubst %,obj/regress/unit/%_test,assessment corrupt_nodes status \
+    status_writes): LDFLAGS += $(shell \
     sed -n 's/^WRAP.[^,]*, \([a-z_]*\),.*/-Wl,--wrap=\1/p' \
     $(srcdir)/regress/unit/$(@F).c)
 

@@ -478,7 +478,7 @@ static const struct {
 	{ "timeline-begin", "a timeline is its number and its beginning",
 	    "same_number" },
 	{ "ends-counted", "a standby that ends at every start is cloned again",
-	    "damaged_standby" },
+	    "crash_loop_test" },
 	{ "suspect-not-copied", "a primary that may lack files is not copied",
 	    "files_removed_standbys_first" },
 	{ "remedy-has-top", "a remedy that has not helped is not repeated",

@@ -132,15 +132,18 @@ scenario_site_first_list(void)
 void
 scenario_site_switchover(void)
 {
+	static struct view view;
 	struct decide_input input;
 
 	site_world("eeww", DURABILITY_PREFERRED, true);
-	cut_link(N(1), N(2));
-	run_ms(150);
 	coordinator_input(&coordinator()->agent->coordinator, &input);
-	expect(decide_successor(&input) == N(2)->id, "a successor in the site");
-	net_heal();
-	site_settle();
+	view = *input.view;
+	input.view = &view;
+	for (size_t i = 0; i < MEMBERS_MAX; i++)
+		if (view.hearings[i].report.member_id == N(2)->id)
+			view.hearings[i].report.receive_lsn.value = 1;
+	expect(decide_successor(&input) == N(2)->id,
+	    "a successor in the site, although it has the least WAL");
 	order_switchover(N(4)->id);
 	until_serves(N(4), 8000);
 	site_settle();

@@ -3,6 +3,8 @@
  */
 #include "core/crash_loop.h"
 
+#include <stdlib.h>
+
 #include "tap.h"
 
 #ifdef MUTANTS
@@ -49,6 +51,9 @@ test_ends(void)
 int
 main(void)
 {
+#ifdef MUTANTS
+	mutant = getenv("MUTANT");
+#endif
 	test_ends();
 	return done_testing();
 }

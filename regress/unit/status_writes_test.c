@@ -7,6 +7,7 @@
 #include "../../src/health/checker.h"
 #include "cluster.h"
 #include "consensus/coordinator.h"
+#include "wrap.h"
 
 static struct local local = { .conf.node = "n3" };
 static struct assessment status;
@@ -15,6 +16,14 @@ static struct checker checker;
 static struct control_parts parts = {
 	.local = &local, .checker = &checker, .coordinator = &coordinator
 };
+
+/* The command of a warning is tried on the cluster that the test has made. */
+WRAP(void, coordinator_input, struct coordinator *of,
+    struct decide_input *input)
+{
+	*input = w.input;
+	input->now = w.now;
+}
 
 static void
 start(void)
