@@ -179,8 +179,27 @@ subtest 'the primary is lost before it has put the password back' => sub {
 	ok($t->wait_healthy(120), 'its successor does');
 };
 
+subtest 'the commit waits for standbys, and is nobody\'s loss' => sub {
+	my $primary = $t->node($t->primary);
+	my $name = $primary->name;
+
+	$t->sql($name, 'CREATE TABLE lost (i int)');
+	kill 'STOP', split ' ', $primary->answer(q{SELECT pid FROM pg_stat_replication
+	    WHERE state = 'streaming'});
+	ok($t->wait_until(sub { $primary->psql(q{SELECT 1 FROM pg_stat_activity
+	    WHERE application_name = 'failoverd_proof' AND wait_event = 'SyncRep'}) }, 30,
+	    'a wait'), 'it waits');
+	$t->sql($name, 'SET synchronous_commit = local; INSERT INTO lost VALUES (1)');
+	$primary->kill9('host');
+	$t->wait_status(sub { ($_[0]{primary} // $name) ne $name }, 90, 'a failover');
+	$primary->start;
+	ok($t->wait_healthy(120), 'the former primary rejoins');
+	like($t->ctl_text('events'), qr/$name: 1 transactions/,
+	    'only the client\'s commit is counted');
+};
+
 subtest 'a smart shutdown' => sub {
-	for my $node ($n1, $t->node($t->primary)) {
+	for my $node ($t->node($t->primary eq 'n1' ? 'n2' : 'n1'), $t->node($t->primary)) {
 		my ($postmaster) = $node->pids('postmaster');
 
 		kill 'TERM', $postmaster;

@@ -291,7 +291,7 @@ count_commits(const struct postgres *pg, struct postgres_divergence *d)
 	const char *directory = PATH_JOIN(pg->data_dir, "pg_wal");
 	char errmsg[ERRMSG_MAX];
 	struct wal_reader reader = { .directory = directory,
-	    .timeline = d->timeline, .to = d->to,
+	    .timeline = d->timeline, .to = d->to, .major = pg->major,
 	    .segment_bytes = (uint32_t)d->segment_bytes };
 	uint64_t commits = 0;
 
