@@ -80,10 +80,12 @@ count(uint64_t from, uint64_t to, int64_t after_us)
 static void
 add_locker(uint8_t xid, uint32_t file)
 {
-	uint8_t lock[48] = { [4] = xid, [16] = 0x60, [17] = 10, [44] = 255,
-		[45] = 2 };
-	uint8_t commit[40] = { [4] = xid, [17] = 1, [24] = 255, [25] = 14,
-		[26] = 1 };
+	uint8_t lock[48] = {
+		[4] = xid, [16] = 0x60, [17] = 10, [44] = 255, [45] = 2
+	};
+	uint8_t commit[40] = {
+		[4] = xid, [17] = 1, [24] = 255, [25] = 14, [26] = 1
+	};
 
 	memcpy(lock + 36, &file, sizeof(file));
 	add_bytes(lock, sizeof(lock));

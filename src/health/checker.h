@@ -18,10 +18,10 @@ struct gathering {
 	monotime_t place_asked; /* never, unless the query is running */
 	monotime_t committed;
 	char commit_mark[64];
-	uint64_t good_password; /* mark of the last one that worked */
+	uint64_t good_password;	 /* mark of the last one that worked */
 	uint64_t restored_epoch; /* when it was put back, until it works */
 	monotime_t peer_due;
-	uint32_t peer;		/* counts through the members */
+	uint32_t peer; /* counts through the members */
 };
 
 struct checker {

@@ -537,7 +537,8 @@ visit_end_transaction(const struct procfs_entry *entry, const char *title)
 		   (after_spared_role(title) == NULL &&
 		       (ending.database[0] == '\0' ||
 			   strstr(title,
-			       PATH_FORMAT(" %s ", ending.database)) != NULL))) &&
+			       PATH_FORMAT(" %s ", ending.database)) !=
+			       NULL))) &&
 	    is_in_transaction(entry, title) &&
 	    procfs_signal_child(entry->pid, entry->ppid, SIGTERM) == 0;
 }

@@ -481,8 +481,9 @@ services_start(struct services *services, const struct conf *conf,
 	agent_init(agent, conf, &services->host.world, &services->table);
 	agent->local.loop = loop;
 #if FAILOVERD_STOP_POINTS
-	if (getenv("TEST_PROOF_MS") != NULL)
-		agent->server.proofs.every_ms = atol(getenv("TEST_PROOF_MS"));
+	const char *every_ms = getenv("TEST_PROOF_MS");
+
+	agent->server.proofs.every_ms = every_ms != NULL ? atol(every_ms) : 0;
 #endif
 	wire_membership(services);
 	services->pooler.local = &agent->local;

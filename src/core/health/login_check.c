@@ -122,7 +122,8 @@ static bool
 has_refusal(const struct login_round *round)
 {
 	return round->count[LOGIN_BROKEN] + round->count[LOGIN_SHORTAGE] > 0 ||
-	    (round->count[LOGIN_BAD_SETTING] + round->count[LOGIN_UNKNOWN] > 0 &&
+	    (round->count[LOGIN_BAD_SETTING] + round->count[LOGIN_UNKNOWN] >
+		    0 &&
 		(round->count[LOGIN_ADMITTED] == 0 ||
 		    RULE_OFF("owner-has-no-say")));
 }

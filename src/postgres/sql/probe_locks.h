@@ -62,7 +62,8 @@
 struct locks { /* All zero: nothing is known. */
 	/* Until then the locks are listed at every probe. */
 	monotime_t alert_until;
-	monotime_t held_since, failing_since, locked_out_since, ended_at, told_at;
+	monotime_t held_since, failing_since, locked_out_since, ended_at,
+	    told_at;
 	bool is_blind; /* LOCKS_SQL itself has waited for a lock in vain. */
 	bool is_locked_out;
 	char *roles;		       /* from LOCKS_SQL_KEEP_ROLES, or NULL */
