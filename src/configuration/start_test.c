@@ -7,6 +7,7 @@
  */
 #include "configuration/start_test.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -150,10 +151,14 @@ start_test_run(struct start_test *test, const struct postgres *pg,
     pid_t postmaster, char *errmsg)
 {
 	const struct start_prints prints = take_prints(pg, postmaster);
+	const char *auto_conf = PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF);
 	char *error = test->files.error;
 	struct postgres_control control;
 	int result;
 
+	/* Every start edits this file, even one with the saved configuration. */
+	if (access(auto_conf, R_OK) != 0 && errno != ENOENT)
+		return file_fail(errmsg, "open file", auto_conf);
 	if (fingerprint_is_due(&test->files, prints.files + prints.libraries)) {
 		result = try_settings(pg, prints.libraries != test->libraries,
 		    error);
