@@ -115,7 +115,7 @@ struct server {
 	} upstream;
 	struct reach_log reach; /* reachability of the other nodes */
 	struct proof_log proofs;
-	bool cannot_store; /* The agent's commit met an I/O or internal error. */
+	bool cannot_store; /* Our commit met an I/O or internal error. */
 	/* error from creating the roles, or "" */
 	char role_error[ERRMSG_MAX];
 

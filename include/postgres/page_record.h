@@ -22,7 +22,7 @@ struct bad_page {
 	struct page_place place;
 	int strikes;
 	bool is_index;
-	bool is_lost; /* The whole file is missing or empty. */
+	bool is_lost;	    /* The whole file is missing or empty. */
 	char relation[200]; /* "table public.t in database shop", or "" */
 };
 

@@ -7,8 +7,8 @@
 #define FAILOVERD_ASSESSMENT_STATES_H
 
 #include "cluster_agent.h"
-#include "core/remedy.h"
 #include "core/rejoin_phase.h"
+#include "core/remedy.h"
 #include "core/texts.h"
 #include "execute/archiver.h"
 

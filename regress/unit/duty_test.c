@@ -57,8 +57,7 @@ expect_why(const char *want)
 	is_text(text, want, want);
 }
 
-#define WATCHES                                                                \
-	(BIT(DUTY_WATCH_ARCHIVE) | BIT(DUTY_WATCH_PAUSE))
+#define WATCHES	     (BIT(DUTY_WATCH_ARCHIVE) | BIT(DUTY_WATCH_PAUSE))
 #define OF_STREAMING (BIT(DUTY_TAKE_HBA) | BIT(DUTY_KEEP_WAL))
 #define AT_REST	     (BIT(DUTY_KEEP_WAL) | BIT(DUTY_TRY_ARCHIVE))
 

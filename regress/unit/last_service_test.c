@@ -102,7 +102,8 @@ test_late_crash(void)
 	knows(1, SERVICE_STOPPED, 0, 0)->last.until = time_bounds_between(96400,
 	    98500);
 	ok(has_outage() && entry.least_ms == 1500 && entry.most_ms == 3600,
-	    "the record does not replace the bounds of a crash that was seen late");
+	    "the record does not replace the bounds of a crash that was seen "
+	    "late");
 }
 
 static void
