@@ -795,6 +795,8 @@ static const struct {
 	    "backup_clone_test" },
 	{ "backup-own-restart", "... nor does a restart that hides commits",
 	    "backup_clone_test" },
+	{ "backup-own-fork", "... also behind WAL of its own",
+	    "backup_clone_test" },
 	{ "replay-end-whole", "WAL that cannot be read gives no position",
 	    "postgres_wal_tail_test" },
 	{ "replay-end-pages", "... and an unfinished record's pages count",

@@ -150,6 +150,9 @@ $t->run({}, @$_) for [ 'rm', '-rf', $host ], [ 'mv', "$host.snapshot", $host ];
 $last->start;
 $t->wait_until(sub { defined $last->psql('CREATE TEMPORARY TABLE w ()') }, 60, 'a start')
     or die "the snapshot does not start\n";
+# Its timeline is to begin after the last commit that the host has archived.
+$last->psql('CREATE TABLE filler AS SELECT generate_series(1, 20000)') //
+    die "could not write\n";
 $last->kill9('postmaster');
 ok($t->wait_until(sub { $last->psql('SELECT last_failed_wal FROM pg_stat_archiver '
     . "WHERE last_failed_wal LIKE '%.history'") }, 60, 'the refusal'),

@@ -4,11 +4,12 @@
  * Each of the two either completes a WAL file, or crashes and begins a new timeline.
  * In every order of these steps, a restore must go on giving what it gave before.
  */
-#define pgbackrest_info	   test_pgbackrest_info
-#define pgbackrest_list	   test_pgbackrest_list
-#define pgbackrest_read	   test_pgbackrest_read
-#define pgbackrest_differs test_pgbackrest_differs
-#define wal_find_last	   test_wal_find_last
+#define pgbackrest_info		     test_pgbackrest_info
+#define pgbackrest_list		     test_pgbackrest_list
+#define pgbackrest_read		     test_pgbackrest_read
+#define pgbackrest_differs	     test_pgbackrest_differs
+#define wal_find_last		     test_wal_find_last
+#define wal_archive_begins_otherwise test_begins_otherwise
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "../../src/bin/failover-backup/catalog.c"
 #include "../../src/bin/failover-backup/owner.c"
@@ -48,6 +49,8 @@ static struct machine {
 static struct model_files archive;
 /* The archived WAL after a fork has only the beginning of a long record. */
 static bool is_unfinished;
+/* The clone has written other WAL than the archive has before its fork. */
+static bool has_diverged;
 
 static struct model_file *
 find(struct model_files *files, const char *name)
@@ -112,6 +115,14 @@ test_wal_find_last(const struct wal_span *span, struct wal_record *found)
 {
 	*found = (struct wal_record){ .lsn = { span->to.value - 100 } };
 	return !is_unfinished;
+}
+
+bool
+test_begins_otherwise(const struct wal_span *span, const char *path)
+{
+	(void)span;
+	return has_diverged &&
+	    strstr(path, "/pg_wal/000000020000000000000004") != NULL;
 }
 
 /* Lists the segments that a restore of the newest timeline replays. */
@@ -313,6 +324,10 @@ main(void)
 	is_unfinished = true;
 	ok(may_fork_earlier("n1", "", true),
 	    "... but it may lose an unfinished record");
+	has_diverged = true;
+	ok(!may_fork_earlier("n1", "", true),
+	    "a clone that has written past the last archived commit is "
+	    "refused");
 	for (struct machine *m = machines; m < machines + 2; m++)
 		ok(entry_remove(m->run.dir, m->run.errmsg) == 0, "removed");
 	return done_testing();

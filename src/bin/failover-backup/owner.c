@@ -224,8 +224,8 @@ is_archived(const struct archived_segments *archived, struct wal_range file)
 
 /*
  * A primary that takes over from itself has all that it has archived, except for an
- * unfinished record or after a restore.  So a later commit on its former timeline
- * is that of a machine from which this one was copied.
+ * unfinished record or after a restore.  So a later commit on its former timeline,
+ * or other WAL before the fork, is that of a machine from which this one was copied.
  */
 static int
 check_restart(struct catalog *catalog, const struct lineage *own, size_t i)
@@ -233,6 +233,7 @@ check_restart(struct catalog *catalog, const struct lineage *own, size_t i)
 	const struct backup_run *run = catalog->repo.run;
 	const char *before = primary_of(run, own->list[i - 1].timeline);
 	const char *after = primary_of(run, own->list[i].timeline);
+	const uint32_t bytes = catalog->segments.segment_bytes;
 	static struct timeline_branch former;
 	struct wal_span span = { &former, .from = own->list[i].begin };
 	char name[WAL_NAME_MAX];
@@ -249,13 +250,19 @@ check_restart(struct catalog *catalog, const struct lineage *own, size_t i)
 	span.to = span.reach = lineage_reach(&former.lineage,
 	    &catalog->segments, span.from);
 	if (span.reach.value <= span.from.value ||
-	    RULE_OFF("backup-own-restart") ||
-	    wal_find_last(&span, &commit) != 1)
+	    RULE_OFF("backup-own-restart"))
+		return 0;
+	/* The first segment of a timeline begins as a copy of its parent's. */
+	wal_name(lineage_file(own, span.from, bytes), bytes, name);
+	if (wal_archive_begins_otherwise(&span,
+		PATH_FORMAT("%s/pg_wal/%s", run->conf.data_dir, name)) &&
+	    !RULE_OFF("backup-own-fork"))
+		commit.lsn = span.from;
+	else if (wal_find_last(&span, &commit) != 1)
 		return 0;
 	return refuse_segment(&catalog->repo,
-	    wal_name(lineage_file(&former.lineage, commit.lsn,
-			 catalog->segments.segment_bytes),
-		catalog->segments.segment_bytes, name));
+	    wal_name(lineage_file(&former.lineage, commit.lsn, bytes), bytes,
+		name));
 }
 
 /*

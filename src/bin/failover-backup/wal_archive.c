@@ -101,6 +101,33 @@ fetch(struct catalog *catalog, struct wal_range file)
 	return slot->fd;
 }
 
+bool
+wal_archive_begins_otherwise(const struct wal_span *span, const char *path)
+{
+	struct catalog *catalog = span->branch->catalog;
+	const uint32_t bytes = catalog->segments.segment_bytes;
+	const off_t end = (off_t)(span->from.value % bytes);
+	const int archived = fetch(catalog,
+	    lineage_file(&span->branch->lineage, span->from, bytes));
+	const int own = open(path, O_RDONLY | O_CLOEXEC);
+	char ours[8192], theirs[sizeof(ours)];
+	bool differs = false;
+	ssize_t len;
+
+	if (own == -1)
+		return false;
+	for (off_t at = 0; archived != -1 && !differs && at < end; at += len) {
+		len = pread(own, ours, sizeof(ours), at);
+		if (len > end - at)
+			len = end - at;
+		if (len <= 0 || pread(archived, theirs, (size_t)len, at) != len)
+			break;
+		differs = memcmp(ours, theirs, (size_t)len) != 0;
+	}
+	close(own);
+	return differs;
+}
+
 static int
 open_segment(void *arg, lsn_t lsn, int *fd, char *errmsg)
 {

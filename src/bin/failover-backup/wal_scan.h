@@ -23,6 +23,12 @@ struct wal_span {
  */
 int wal_archive_read(const struct wal_span *span,
     bool (*visit)(void *arg, const struct decoded_record *record), void *arg);
+/*
+ * Returns true if the archived segment in which the span begins is known to differ
+ * from the file at path before that point.
+ */
+bool wal_archive_begins_otherwise(const struct wal_span *span,
+    const char *path);
 /* Frees the disk space of the cached segments. */
 void wal_archive_release(void);
 
