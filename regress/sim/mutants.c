@@ -815,6 +815,8 @@ static const struct {
 	    "archive_command_changes" },
 	{ "archive-in-turn", "no two processes of a host push one file at once",
 	    "archive_push_test" },
+	{ "archive-skips-zeroed", "only a zeroed segment is skipped",
+	    "archive_push_test" },
 	{ "tls-tried-first", "stricter TLS is tried before it is required",
 	    "replication_tls_test" },
 	{ "detach-when-lost", "no node walks out of a cluster that lives",

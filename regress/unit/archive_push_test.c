@@ -29,7 +29,7 @@ const char *mutant;
 
 static char top[] = "/tmp/failoverd-push-XXXXXX";
 static int go_on = -1;
-static bool asked_while_busy;
+static bool asked_while_busy, told_of_error;
 
 static void
 must(bool done)
@@ -74,6 +74,7 @@ agent_tell(const char *socket_path, const char *cmd, json_t *args)
 {
 	(void)socket_path;
 	(void)cmd;
+	told_of_error = json_object_get(args, "error") != NULL;
 	json_decref(args);
 }
 
@@ -136,6 +137,20 @@ takes_turns(push_fn first, push_fn second, const char *file)
 	return result == 0;
 }
 
+static void
+test_zeroed(void)
+{
+	const int fd = open(SEGMENT, O_WRONLY | O_CLOEXEC);
+
+	must(fd != -1 && ftruncate(fd, 8192) == 0);
+	ok(gate_push(top, SEGMENT, SEGMENT, "false") == 0 && told_of_error,
+	    "a zeroed segment holds nothing up, and does not count as "
+	    "archived");
+	must(write(fd, "\x10\xd1", 2) == 2 && close(fd) == 0);
+	ok(gate_push(top, SEGMENT, SEGMENT, "false") != 0,
+	    "a segment with a header is never skipped");
+}
+
 int
 main(void)
 {
@@ -150,6 +165,7 @@ main(void)
 	    "the agent waits for the archiver");
 	ok(!takes_turns(gate_push_overdue, gate_push, NEXT_SEGMENT),
 	    "another file does not wait");
+	test_zeroed();
 	must(unlink(SEGMENT) == 0 && unlink(NEXT_SEGMENT) == 0 &&
 	    rmdir(top) == 0);
 	return done_testing();

@@ -4,7 +4,8 @@
  *
  * Must never report a file as archived unless the command succeeded, an
  * identical file is already in the archive, or the agent said that this node
- * should not push the file.
+ * should not push the file.  Only PostgreSQL, and not the agent, may be told so of
+ * a segment that no recovery could read.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -23,10 +24,12 @@
 #include "core/shorten.h"
 #include "lib/child_process.h"
 #include "lib/conf.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 
 #define COMMAND_MAX    65536
 #define STATUS_NOT_RUN 126
+#define HEADER_BYTES   40 /* of the first page of a segment */
 
 struct outcome {
 	int status;	/* exit status, as a shell would report it */
@@ -141,6 +144,23 @@ unlock_file(int fd)
 		(void)close(fd);
 }
 
+/*
+ * A segment without a header can never be replayed.  If the command refuses it, all
+ * later WAL would pile up behind it for ever.  So it is left to the agent, which has
+ * a standby archive its copy, or records a gap.
+ */
+static bool
+is_zeroed_segment(const char *path, const char *name)
+{
+	static const char zeroes[HEADER_BYTES];
+	char head[HEADER_BYTES + 1];
+
+	return strchr(name, '.') == NULL &&
+	    file_read_head(path, head, sizeof(head)) == HEADER_BYTES &&
+	    (memcmp(head, zeroes, HEADER_BYTES) == 0 ||
+		RULE_OFF("archive-skips-zeroed"));
+}
+
 static int
 ask_and_push(const char *socket_path, const char *path, const char *name,
     const char *command)
@@ -167,6 +187,11 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 	json_decref(answer);
 	(void)setenv(SOCKET_VARIABLE, socket_path, 1);
 	outcome = push(path, command);
+	if (outcome.status != 0 && is_zeroed_segment(path, name)) {
+		complain("skipping \"%s\", which begins with zeroes", name);
+		outcome.status = 0;
+		outcome.messages.dropped = true;
+	}
 	if (outcome.messages.warning[0] != '\0')
 		json_object_set_new(file, "warning",
 		    control_text(outcome.messages.warning));
