@@ -55,9 +55,9 @@ clock_check_zone(const char *zone, char *errmsg)
 	if (zone[0] == '\0' || strcmp(magic, "TZif") == 0)
 		return 0;
 	return fail(errmsg,
-	    "time zone \"%s\" is not known on this host; check its spelling "
-	    "and "
-	    "capitals, or install the package tzdata",
+	    "time zone \"%s\" is not known on this host; check its "
+	    "spelling and capitals, or install the package tzdata (on "
+	    "Debian 13, old names such as US/Eastern are in tzdata-legacy)",
 	    zone);
 }
 
