@@ -41,6 +41,8 @@ Requires(post): coreutils findutils grep sed shadow-utils systemd
 Requires(preun): coreutils findutils grep sed systemd
 Recommends:     logrotate
 Recommends:     openssh-server
+# The maintenance window learns from needs-restarting that a reboot is due.
+Recommends:     yum-utils
 Suggests:       haproxy
 Suggests:       pgbouncer
 
