@@ -56,9 +56,13 @@ sub replace_libc
 	    cp -p /root/libc $file.new; mv $file.new $file');
 }
 
-$_->root_ok('localedef -i en_US -f ISO-8859-1 en_US &&
-    systemctl enable --now failoverd@hr.path 2>&1') for @hosts;
+# The locale comes after initdb of sales, so only hr has it in pg_collation.
 $lan->cluster(@hosts);
+$_->root_ok('localedef --no-archive -i en_US -f ISO-8859-1 en_US &&
+    systemctl enable --now failoverd@hr.path 2>&1') for @hosts;
+$n1->postgres_ok('createdb -T template0 -E LATIN1 --locale en_US shop');
+is($n1->sql(q{SELECT count(collversion) FROM pg_collation WHERE collprovider = 'c'}), 0,
+    'only a database of sales has a version of the C library');
 my ($key) = $n2->postgres_ok("$hr init --cluster hr --node n2 " . place($n2) . ' '
     . $lan->timer_options) =~ /^ +(echo 'restrict.*)$/m;
 $n1->postgres_ok("install -d -m 700 ~/.ssh; $key");
@@ -95,11 +99,11 @@ unlike($n1->postgres_ok("$_ events"), qr/does not answer|has stopped:/,
 
 my $started = start();
 my ($minor) = $n2->root_ok('getconf GNU_LIBC_VERSION') =~ /2\.(\d+)/;
-$n1->postgres_ok("$hr config unset maintenance_window");
 replace_libc('s/glibc 2\.\K\d\d\0/99\0/');
-soon($sales, sub { ($_[0]{window}{held} // '') =~ /sort text/ },
-    'another version of the C library holds the round back');
+soon($_, sub { ($_[0]{window}{held} // '') =~ /sort text/ },
+    'another version of the C library holds the round back') for $sales, $hr;
 is(start(), $started, '... before any server runs with it');
+$n1->postgres_ok("$hr config unset maintenance_window");
 replace_libc("s/glibc 2\\.\\K99\\0/$minor\\0/");
 soon($sales, \&is_done, 'an update of the same version does not');
 isnt(start(), $started, '... and the server runs with it');

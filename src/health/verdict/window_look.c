@@ -2,9 +2,11 @@
  * window_look.c - finds out which of a node's programs are older than the
  * installed ones, and what else about the host matters to a maintenance window.
  */
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "core/texts.h"
@@ -17,6 +19,15 @@
 #include "postgres/sql_session.h"
 
 #define DELETED " (deleted)"
+
+#define SQL_OF_COLLATIONS                                                      \
+	"SELECT pg_collation_actual_version(oid) FROM pg_collation "           \
+	"WHERE collprovider = 'c' AND collversion IS NOT NULL "
+/* A locale that was installed after initdb is not in pg_collation. */
+#define SQL_OF_DATABASES                                                       \
+	"UNION ALL SELECT pg_database_collation_actual_version(oid) "          \
+	"FROM pg_database "                                                    \
+	"WHERE datlocprovider = 'c' AND datcollversion IS NOT NULL "
 
 /*
  * Returns 1 if a process executes a file that has been replaced, 0 if not, or -1.
@@ -65,8 +76,9 @@ compare_libc(struct window_look *look, char *errmsg)
 	PGconn *conn = postgres_connect(&look->pg, SESSION_SUPERUSER, errmsg);
 	char running[32], *output[2] = { NULL, NULL };
 	int result = sql_value(conn,
-	    "SELECT pg_collation_actual_version(oid) FROM pg_collation "
-	    "WHERE collprovider = 'c' AND collversion IS NOT NULL LIMIT 1",
+	    PQserverVersion(conn) >= 150000 ? SQL_OF_COLLATIONS SQL_OF_DATABASES
+		"LIMIT 1" :
+					      SQL_OF_COLLATIONS "LIMIT 1",
 	    NULL, running, sizeof(running), errmsg);
 
 	PQfinish(conn);
@@ -77,6 +89,43 @@ compare_libc(struct window_look *look, char *errmsg)
 	free(output[0]);
 	free(output[1]);
 	return result;
+}
+
+/*
+ * Only root may open dpkg's lock files, so the kernel's list is read.  On btrfs and
+ * overlayfs, that list has another minor device number than the file.
+ */
+static bool
+is_locked(const char *path)
+{
+	char *locks, *rest, errmsg[ERRMSG_MAX];
+	struct stat st;
+	bool found = false;
+
+	if (stat(path, &st) != 0 ||
+	    file_load("/proc/locks", &locks, errmsg) != 0)
+		return false;
+	for (char *line = strtok_r(locks, "\n", &rest); line != NULL && !found;
+	     line = strtok_r(NULL, "\n", &rest)) {
+		const char *pattern = PATH_FORMAT("* WRITE * %02x:*:%llu *",
+		    major(st.st_dev), (unsigned long long)st.st_ino);
+
+		found = fnmatch(pattern, line, 0) == 0;
+	}
+	free(locks);
+	return found;
+}
+
+/*
+ * dpkg's journal also stays if dpkg was interrupted, and apt keeps its lock between
+ * its runs of dpkg.
+ */
+static bool
+is_installing(void)
+{
+	return directory_count("/var/lib/dpkg/updates", "*") > 0 ||
+	    is_locked("/var/lib/dpkg/lock-frontend") ||
+	    is_locked("/var/lib/rpm/.rpm.lock");
 }
 
 /* The C library knows only the time zone of the whole process, so date is asked. */
@@ -136,9 +185,7 @@ window_look_run(void *job, char *errmsg)
 		    errmsg);
 	look->host.agent_is_old = agent == 1;
 	look->host.server_is_old = server == 1;
-	/* dpkg keeps its journal there until it has finished. */
-	look->host.is_installing = directory_count("/var/lib/dpkg/updates",
-				       "*") > 0;
+	look->host.is_installing = is_installing();
 	if (look->libc_inode == 0)
 		look->host.has_new_libc = false;
 	else if (look->libc_inode != compared)

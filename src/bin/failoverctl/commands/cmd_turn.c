@@ -144,16 +144,33 @@ look_at_window(struct host_turn *turn)
 }
 
 static bool
-host_goes_down(void)
+prints(const char *const *argv, const char *expected)
 {
-	const char *const argv[] = { "systemctl", "is-system-running", NULL };
 	char *output[2], errmsg[ERRMSG_MAX];
-	const bool stops = child_capture(argv, output, errmsg) >= 0 &&
-	    strcmp(output[0], "stopping\n") == 0;
+	const bool does = child_capture(argv, output, errmsg) >= 0 &&
+	    strcmp(output[0], expected) == 0;
 
 	free(output[0]);
 	free(output[1]);
-	return stops || access("/run/systemd/shutdown/scheduled", F_OK) == 0;
+	return does;
+}
+
+/*
+ * While a program such as unattended-upgrades delays a shutdown, only logind knows
+ * of it.  It is asked first, because it hands the shutdown on to systemd.
+ */
+static bool
+host_goes_down(void)
+{
+	const char *const logind[] = { "busctl", "get-property",
+		"org.freedesktop.login1", "/org/freedesktop/login1",
+		"org.freedesktop.login1.Manager", "PreparingForShutdown",
+		NULL };
+	const char *const systemd[] = { "systemctl", "is-system-running",
+		NULL };
+
+	return access("/run/systemd/shutdown/scheduled", F_OK) == 0 ||
+	    prints(logind, "b true\n") || prints(systemd, "stopping\n");
 }
 
 /* If the work reboots the host, the turn ends by itself afterwards. */
