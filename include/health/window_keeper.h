@@ -44,7 +44,7 @@ struct window_keeper {
 	/* The rest is the coordinator's. */
 	bool is_busy, is_checked;
 	struct window_step step; /* whose dry run was the last */
-	monotime_t due, primary_refused_until;
+	monotime_t due, primary_refused_until, step_due_since;
 	char held[ERRMSG_MAX], refusal[ERRMSG_MAX];
 };
 

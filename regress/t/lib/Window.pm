@@ -94,7 +94,7 @@ sub install_library
 	my $library = $self->{t}->scratch('library.so');
 
 	$self->{libraries} //=
-	    $self->{t}->sql('n1', q{SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'});
+	    $self->{t}->answer('n1', q{SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'});
 	Host::command('install', "$self->{libraries}/auto_explain.so", $library);
 	return $library;
 }

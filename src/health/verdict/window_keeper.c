@@ -24,6 +24,7 @@
 #define STALE_MS   30000
 #define DECIDE_MS  500
 #define REFUSED_MS 30000
+#define COPIES_MS  30000
 
 /* ---- this host ---- */
 
@@ -214,12 +215,30 @@ recorded(void *arg, enum proposal_result result, const char *why)
 		rest(keeper, result == PROPOSAL_APPLIED ? 0 : WINDOW_SETTLE_MS);
 }
 
+/*
+ * A primary that runs old programs may be unable to load the new output plugin.  Its
+ * consumers then cannot go on, and no standby gets a copy of their slots until that
+ * primary is restarted.  The forecast of each step still protects the slots.
+ */
+static bool
+awaits_copies_in_vain(struct window_keeper *keeper, const struct assessment *s)
+{
+	WARNING_EACH(s, one)
+		if (one->severity >= SEVERITY_DEGRADED &&
+		    one->id != CHECK_LOGICAL)
+			return false;
+	return s->warning_count > 0 &&
+	    window_report(s->view, s->reign->primary_id)->server_is_old &&
+	    monotime_diff_ms(s->local->now, keeper->step_due_since) >=
+	    COPIES_MS;
+}
+
 static bool
 is_healthy(struct window_keeper *keeper)
 {
 	struct assessment s;
 	const bool is_well = assess_cluster(keeper->parts, &s) &&
-	    s.health == HEALTH_HEALTHY;
+	    (s.health == HEALTH_HEALTHY || awaits_copies_in_vain(keeper, &s));
 
 	assessment_free(&s);
 	if (!is_well)
@@ -243,6 +262,8 @@ lead(struct window_keeper *keeper)
 	rest(keeper, DECIDE_MS);
 	keeper->is_checked = false;
 	shorten_copy(keeper->held, sizeof(keeper->held), move.held);
+	if (!move.has_step)
+		keeper->step_due_since = input.now;
 	if (move.command.type == CMD_NONE ||
 	    (move.has_step && !is_healthy(keeper)))
 		return;
