@@ -19,6 +19,8 @@
 #define SETTING_SYNC_SITE   "sync_site"
 #define SERVER_NAMES_MAX    64
 
+#define SETTING_SITE_DISTANCE "site_distance"
+
 #define SETTING_COPY_SLOTS "copy_logical_slots"
 #define COPY_SLOTS_EFFECTS                                                     \
 	"Standbys run with hot_standby_feedback = on, and are restarted one "  \
@@ -141,7 +143,10 @@ enum {
 	    WORDS(0, "off", "on"), "off or on: every window has a switchover") \
 	X(NUMBER, maintenance_gateways, "maintenance_gateways",                \
 	    SETTING_OPTIONAL, WORDS(0, "off", "on"),                           \
-	    "off or on: the window also reboots hosts that run a gateway")
+	    "off or on: the window also reboots hosts that run a gateway")     \
+	X(NUMBER, sites_are_near, SETTING_SITE_DISTANCE, SETTING_OPTIONAL,     \
+	    WORDS(0, "far", "near"),                                           \
+	    "far or near: far waits for the lease before it leaves a site")
 /* clang-format on */
 
 enum sslmode {

@@ -46,6 +46,8 @@ const char *sites_of_primary(const struct state *state);
  * force-quorum has not given up.
  */
 bool sites_commit_remotely(const struct state *state, const char *site);
+/* Returns true if a failover to another site waits until the lease has ended. */
+bool sites_are_far(const struct state *state);
 /* Returns false if sync_site keeps the member from being synchronous now. */
 bool sites_prefer_to_list(const struct state *state,
     const struct member *member);

@@ -231,6 +231,21 @@ scenario_site_left_after_lease(void)
 	end_well();
 }
 
+/* Near sites do not wait, and the old primary still acknowledges nothing. */
+void
+scenario_site_near(void)
+{
+	site_world("ewn", DURABILITY_PREFERRED, false);
+	set("lease", 5000);
+	set_line(SETTING_SITE_DISTANCE, "near");
+	run_ms(500);
+	isolate(N(1), true);
+	until(is_promoting, 2000, "a promotion");
+	expect(N(1)->pg.run == PG_OPEN, "the old primary to be running still");
+	until_serves(primary(), 1000);
+	end_well();
+}
+
 /* ---- every line of "If it is lost" ---- */
 
 static const struct {

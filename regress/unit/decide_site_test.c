@@ -45,6 +45,8 @@ test_lease(void)
 	sites_start("ewt");
 	primary_vanishes(2000, PORT_SILENT);
 	ok(wanted() != CMD_SEAL, "leaving the site waits for the lease");
+	w.state.settings.sites_are_near = true;
+	is_int(wanted(), CMD_SEAL, "... unless the sites are near");
 	sites_start("eew");
 	primary_vanishes(2000, PORT_SILENT);
 	is_int(wanted(), CMD_SEAL, "a failover within the site does not");

@@ -62,8 +62,12 @@ describe_result(const struct state *state, const struct member *member,
 	else if (site_member_count(state, member->site) == 1 &&
 	    other_sites(state, member->site, names)[0] != '\0')
 		snprintf(hint, ERRMSG_MAX,
-		    "%s is the only member of site %s. Other sites: %s.",
-		    member->name, member->site, names);
+		    "%s is the only member of site %s. Other sites: %s.%s",
+		    member->name, member->site, names,
+		    sites_are_far(state) ?
+			" A failover to another site waits for the lease, "
+			"unless " SETTING_SITE_DISTANCE " is near." :
+			"");
 }
 
 static void

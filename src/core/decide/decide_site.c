@@ -156,7 +156,7 @@ decide_site_awaits_lease(const struct facts *f, struct trace *trace)
 {
 	const char *site = sites_of_primary(f->state);
 
-	if (site[0] == '\0' || f->evidence.majority_clear ||
+	if (!sites_are_far(f->state) || f->evidence.majority_clear ||
 	    RULE_OFF("site-seal-waits"))
 		return false;
 	for (uint32_t i = 0; i < f->state->member_count; i++)
@@ -180,6 +180,7 @@ leaves_site_too_early(const struct facts *f, const struct candidate *best,
     struct trace *trace)
 {
 	return f->state->sealing.cause == CAUSE_SILENCE &&
+	    sites_are_far(f->state) &&
 	    !site_has(sites_of_primary(f->state),
 		state_member(f->state, best->member_id)) &&
 	    !RULE_OFF("site-promotion-waits") &&

@@ -155,6 +155,12 @@ is_standby_outside(const struct member *member, const char *site)
 }
 
 bool
+sites_are_far(const struct state *state)
+{
+	return sites_in_effect(state) && !state->settings.sites_are_near;
+}
+
+bool
 sites_commit_remotely(const struct state *state, const char *site)
 {
 	if (state->settings.sync_site != SYNC_SITE_REMOTE || site[0] == '\0' ||

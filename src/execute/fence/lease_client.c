@@ -296,13 +296,13 @@ fence_check(struct lease_client *lease)
 		return;
 	/*
 	 * Stop when half of what was granted is left; the setting may be another
-	 * by now.  With sites, wait until an eighth is left: after a cut of 2 s
+	 * by now.  With far sites, wait until an eighth is left: after a cut of 2 s
 	 * between them, TCP may take another 2 s to send again.
 	 */
 	left_ms = monotime_diff_ms(lease->holder.deadline, now);
 	if (left_ms < monotime_diff_ms(lease->holder.deadline,
 	    lease->holder.majority_heard) /
-	    (sites_in_effect(&lease->local->state) &&
+	    (sites_are_far(&lease->local->state) &&
 	    !RULE_OFF("site-stops-late") ? 8 : 2)) {
 		log_warning("fence", "no majority has renewed the lease of "
 		    "epoch %llu, which expires in %lld ms: stopping PostgreSQL",
