@@ -396,6 +396,15 @@ streams_stop(int64_t ms)
 }
 
 static void
+have_backlogs(void)
+{
+	for (uint32_t id = 2; id <= 3; id++) {
+		report_of(id)->receiver_streaming = false;
+		report_of(id)->replay_lsn.value -= 2U << 20U;
+	}
+}
+
+static void
 test_primary(void)
 {
 	primary_is_seen(REACH_ANSWERS, REACH_ANSWERS);
@@ -491,6 +500,16 @@ test_primary_cut(void)
 	streams_stop(4000);
 	is_int(wanted(), CMD_SYNC_BEGIN,
 	    "and at once where one gets an answer");
+	primary_is_seen(REACH_ANSWERS, REACH_ANSWERS);
+	have_backlogs();
+	streams_stop(4000);
+	is_int(wanted(), CMD_SYNC_BEGIN,
+	    "... or where they have WAL to replay before they can ask");
+	primary_is_seen(REACH_BLIND, REACH_BLIND);
+	have_backlogs();
+	streams_stop(4000);
+	ok(reach_is_in_doubt(&w.state, &w.view, w.now),
+	    "... unless their agents get no answer");
 
 	primary_is_seen(REACH_BLIND, REACH_ANSWERS);
 	w.state.members[2].has_data = false;

@@ -379,6 +379,23 @@ stopped_since(const struct hearing *standby)
 	    standby->unhealthy_since;
 }
 
+/* This much WAL is more than the beginning of a record. */
+#define BACKLOG_BYTES (UINT64_C(1) << 20U)
+
+/*
+ * PostgreSQL asks for a stream only when it has replayed the WAL that it has.
+ * Until then, only the probes of its agent say something about the primary.
+ */
+static bool
+has_not_tried(const struct state *state, const struct report *standby)
+{
+	return !standby->receiver_streaming &&
+	    standby->receive_lsn.value >
+	    standby->replay_lsn.value + BACKLOG_BYTES &&
+	    reach_from(standby, state_reign(state)->primary_id) ==
+	    REACH_ANSWERS;
+}
+
 /*
  * Returns true if the member is a running standby whose agent is in contact
  * with the primary's agent.  Without that contact, the fault may be the link or
@@ -394,6 +411,7 @@ hears_primary(const struct state *state, const struct view *view,
 	    liveness_of(state, view, member_id, now) <= LIVENESS_LATE &&
 	    hearing->report.pg_role == PG_ROLE_STANDBY &&
 	    hearing->report.pg_state == PG_RUNNING &&
+	    !has_not_tried(state, &hearing->report) &&
 	    space_takes_wal(&hearing->report.space[SPACE_WAL],
 		hearing->report.wal_needed) &&
 	    hearing->report.primary_silence_ms <=
