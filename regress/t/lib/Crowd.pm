@@ -36,11 +36,25 @@ while ($count > 0 && getppid == $parent) {
 		$count--;
 	} elsif ($answer =~ /^R/) {
 		push @here, $socket;
+		$count-- if $stay eq 'idle';
 	} else {
 		select undef, undef, undef, 0.02;
 	}
 }
+sleep 1 while $stay && getppid == $parent;
 END
+
+# Opens COUNT sessions that stay idle and do not come back, and returns a
+# function that closes them.  ENTER is a command that goes to another host.
+sub idle
+{
+	my ($count, $host, $port, @enter) = @_;
+	my $pid = open my $answers, '-|', @enter, qw(prlimit --nofile=16384), $^X,
+	    '-e', PROGRAM, $host, $port, $count, 'idle' or die "prlimit: $!\n";
+
+	read($answers, my $text, $count) == $count or die "the sessions are not open\n";
+	return sub { kill TERM => $pid; close $answers };
+}
 
 # COUNT clients beside the nodes that stay with the primary, and look for the
 # next one every 10 ms when they have lost it, as pools do.
