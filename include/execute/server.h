@@ -164,6 +164,8 @@ struct server {
 	monotime_t stopping;
 	/* when the shutdown checkpoint was seen */
 	monotime_t checkpointed;
+	/* Where the WAL of a primary ends that has only to exit; 0 = not so far. */
+	lsn_t last_wal;
 	bool reading_stop;
 	bool stops_for_job;  /* A job has ordered the current fast shutdown. */
 	bool archiver_ended; /* during the current fast shutdown */

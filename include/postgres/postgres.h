@@ -402,6 +402,7 @@ int	postgres_is_restoring(pid_t postmaster);
 /* Interrupts the startup process, which sleeps up to 1 s in a recovery conflict. */
 void	postgres_wake_replay(pid_t postmaster);
 bool	postgres_is_archiving(pid_t postmaster);
+bool	postgres_has_archiver(pid_t postmaster);
 /*
  * Has the archiver of a stopping server begin no further file, and kills its
  * command.  An archive_library can only be ended with "quit", which the

@@ -331,6 +331,8 @@ watch_stop(struct node *node, struct stop_work *work)
 	uint32_t i;
 
 	work->checkpointed = node->pg.run == PG_CLOSING && !stands_still(node);
+	if (work->checkpointed && node->pg.inserted != 0 && node->exits_slowly)
+		work->last_wal.value = wal_lsn(node->pg.inserted);
 	for (i = 0; i < NODES_MAX && work->checkpointed && work->end; i++) {
 		work->ended += node->pg.senders[i].used;
 		node->pg.senders[i].used = false;

@@ -397,6 +397,8 @@ static const struct {
 	    "stuck_disk" },
 	{ "target-lost", "a switchover waits for no silent target",
 	    "switchover_target_silent" },
+	{ "exit-awaited", "the old primary is awaited if commits need it",
+	    "switchover_slow_exit" },
 	{ "named-awaited", "a named target has time for its seal",
 	    "target_seals_slowly" },
 	{ "named-answers", "... only while it answers",

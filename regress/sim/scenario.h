@@ -213,7 +213,7 @@
 	/* scenario_site.c */						\
 	X(site_kept) X(site_first_list) X(site_switchover)		\
 	X(site_short_cut) X(site_left_after_lease) X(site_lost)		\
-	X(site_near)							\
+	X(site_near) X(switchover_slow_exit)				\
 	X(site_fallback) X(site_upstream) X(site_restart) X(site_votes)	\
 	X(site_cut_during_move) X(site_required_waits)			\
 	X(site_longer_cut) X(site_standby_heard_first)			\

@@ -235,9 +235,13 @@ scenario_site_left_after_lease(void)
 void
 scenario_site_near(void)
 {
+	struct command command = { 0 };
+
 	site_world("ewn", DURABILITY_PREFERRED, false);
 	set("lease", 5000);
-	set_line(SETTING_SITE_DISTANCE, "near");
+	command_set_setting(&command, setting_named(SETTING_SITE_DISTANCE),
+	    &(struct settings){ .sites_are_near = true });
+	propose(&command);
 	run_ms(500);
 	isolate(N(1), true);
 	until(is_promoting, 2000, "a promotion");

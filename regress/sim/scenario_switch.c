@@ -80,6 +80,30 @@ scenario_switchover_target_silent(void)
 	sweep(2, target_silent);
 }
 
+static void
+exits_slowly(uint32_t witnesses)
+{
+	world_with(3, witnesses, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	stopping = primary();
+	stopping->exits_slowly = true;
+	stopping->stop_slow = 1200 * MS;
+	order_switchover(standby(0)->id);
+	until(another_leads, 8000, "the target to take over");
+	expect(has_stopped() == (witnesses != 0),
+	    "the exit to be awaited only where no other standby is left");
+	expect(sim.truth->sync.k == 1, "commits to wait for a standby");
+	until(has_stopped, 3000, "the exit");
+	expect(stopping->pgdisk.shut_down, "a clean shutdown");
+	end_well();
+}
+
+/* The primary takes long to exit after its shutdown checkpoint. */
+void
+scenario_switchover_slow_exit(void)
+{
+	sweep(2, exits_slowly);
+}
+
 /* Its target dies after the seal: the old primary is the next candidate. */
 void
 scenario_switchover_target_dies(void)

@@ -504,6 +504,7 @@ struct node {
 	bool loss_forced;		/* reclone or remove with --force */
 	bool to_mend;			/* removed, to be cloned again */
 	int64_t stop_slow;		/* added to every fast shutdown */
+	bool exits_slowly;		/* ... after its checkpoint can be read */
 	int64_t control_slow;		/* added to every read of pg_control */
 	bool lacks_disk;		/* of a tablespace */
 	bool control_unreadable;	/* every such read fails */

@@ -282,6 +282,18 @@ test_switchover(void)
 	see_step();
 	is_int(wanted(), CMD_NONE, "not stopped yet: wait");
 	is_trace("", "without a word");
+	report_of(1)->pg_state = PG_STOPPING;
+	report_of(1)->shutdown_lsn = LSN(HERE);
+	say(1);
+	is_int(wanted(), CMD_SEAL, "both standbys have its last WAL: its exit "
+	    "is not awaited");
+	for (uint32_t id = 2; id <= 3; id++) {
+		report_of(id)->receive_lsn = LSN(HERE - 1);
+		say(id);
+		is_int(wanted(), CMD_NONE, "... unless one of them lacks it");
+		report_of(id)->receive_lsn = LSN(HERE);
+		say(id);
+	}
 	stopped(HERE + 0x80);
 	is_int(wanted(), CMD_NONE, "the target lacks the shutdown "
 	    "checkpoint: no seal");

@@ -713,6 +713,12 @@ visit_archiver(const struct procfs_entry *entry, const char *title)
 }
 
 bool
+postgres_has_archiver(pid_t postmaster)
+{
+	return walk_children(postmaster, visit_archiver) != 0;
+}
+
+bool
 postgres_is_archiving(pid_t postmaster)
 {
 	const int archiver = walk_children(postmaster, visit_archiver);

@@ -39,6 +39,7 @@ fill_guard(const struct agent *agent, struct report *report)
 	if (node->watched.on && report->pg_state == PG_HUNG)
 		report->ended_ms = record_elapsed_ms(local->now,
 		    probe_silent_since(node->probe));
+	report->shutdown_lsn = node->last_wal;
 	if (!node->guarded && node->control_known &&
 	    node->watched.postmaster == 0) {
 		report->stopped_clean = node->control.shut_down;

@@ -437,6 +437,39 @@ stop_limit_ms(const struct facts *f)
 	    f->primary->report.pg_state == PG_STOPPING ? settings->hang_ms : 0);
 }
 
+/*
+ * After the shutdown checkpoint, PostgreSQL takes a second for every few gigabytes
+ * of buffers to exit.  The next primary need not wait for that if it has the
+ * checkpoint, and so have enough standbys to acknowledge its commits.
+ */
+static bool
+may_seal_before_exit(const struct facts *f)
+{
+	const struct sync_list *list = &f->state->sync;
+	uint32_t others = 0;
+	bool target_has_it = false;
+
+	if (f->primary_liveness != LIVENESS_FRESH ||
+	    f->primary->report.pg_state != PG_STOPPING ||
+	    !lsn_is_known(f->primary->report.shutdown_lsn))
+		return false;
+	for (uint8_t i = 0; i < list->count; i++) {
+		const uint32_t id = list->names[i].member_id;
+		const struct hearing *there = view_of(f->in->view, id);
+
+		if (liveness_of(f->state, f->in->view, id, f->in->now) !=
+		    LIVENESS_FRESH || there->report.leaving ||
+		    there->report.receive_lsn.value <
+		    f->primary->report.shutdown_lsn.value)
+			continue;
+		if (id == f->job->member_id)
+			target_has_it = true;
+		else
+			others++;
+	}
+	return target_has_it && (others >= list->k || RULE_OFF("exit-awaited"));
+}
+
 static bool
 switchover_stop(const struct facts *f, struct decision *d,
     struct trace *trace)
@@ -452,6 +485,11 @@ switchover_stop(const struct facts *f, struct decision *d,
 
 	if (result == ORDER_FAILED)
 		return stop_failed(f, d);
+	if (may_seal_before_exit(f)) {
+		trace_add(trace, "switchover: %s is exiting, and the standbys "
+		    "have its last WAL", old);
+		return seal_for_target(f, d, trace);
+	}
 	if (result == ORDER_DONE && f->primary->report.stopped_clean) {
 		end = f->primary->report.shutdown_lsn;
 		if (there != NULL)

@@ -288,6 +288,7 @@ none_left(struct server *server)
 	if (epoch != 0 && !keeps_lease(server))
 		fence_release(server->lease, epoch);
 	server->stops_for_job = false;
+	server->last_wal = (lsn_t){ 0 };
 	guarded_read_control(server);
 	local_ask_turn(server->local, TURN_REPORT);
 }
@@ -504,6 +505,10 @@ stop_run(struct task *task)
 	if (work->checkpointed && work->end_archiver && !archiver_advances(work))
 		work->archiver_ended = postgres_end_archiver(work->postmaster,
 		    work->end && work->ended == 0);
+	if (work->checkpointed && (work->end_archiver ?
+	    work->archiver_patience_ms == 0 :
+	    !postgres_has_archiver(work->postmaster)))
+		work->last_wal = control.shutdown_end_lsn;
 	return 0;
 }
 
@@ -517,6 +522,12 @@ stop_looked(struct task *task)
 	if (work->checkpointed &&
 	    monotime_is_never(server->checkpointed))
 		server->checkpointed = local_clock(server->local);
+	if (lsn_is_known(work->last_wal) && server->stops_for_job &&
+	    server->was_answering && server->status.state == GUARD_STOPPING &&
+	    server->status.postmaster_pid == work->postmaster) {
+		server->last_wal = work->last_wal;
+		local_ask_turn(server->local, TURN_REPORT);
+	}
 	if (work->holders > 0)
 		log_warning("guard", "terminated the walsenders of %d logical "
 		    "replication clients or standbys that were delaying the "
@@ -610,6 +621,10 @@ guarded_kill(struct server *server, const char *why)
 	/* The guard does, or this agent since its guard died. */
 	if (!server->guarded || server->killing ||
 	    server->status.state == GUARD_KILLING)
+		return;
+	/* It serves nobody any more, and a kill would not free its memory sooner. */
+	if (lsn_is_known(server->last_wal) && monotime_diff_ms(server->local->now,
+	    server->checkpointed) < server->local->state.settings.hang_ms)
 		return;
 	log_warning("fence", "killing PostgreSQL: %s", why);
 	if (guarded_tell(server, GUARD_KILL, errmsg) != 0)

@@ -83,6 +83,7 @@ struct stop_work {
 	bool end_archiver, archiver_ended;
 	int64_t archiver_patience_ms; /* for one file */
 	bool checkpointed;	      /* the shutdown checkpoint is written */
+	lsn_t last_wal;		      /* its end, if no archiver needs time */
 	int holders, ended;
 };
 
