@@ -82,8 +82,6 @@ choose_settings(struct settings *s)
 	    DURABILITY_ASYNC;
 	s->failover_wait = sim.options.failover_wait >= 0 ?
 	    sim.options.failover_wait : sim_chance(300);
-	/* This draws no random number, so that the kept seeds stay as they are. */
-	s->sites_are_near = sim.options.failover_wait < 0 && sim.options.seed % 11 == 6;
 }
 
 static void

@@ -88,10 +88,10 @@ exits_slowly(uint32_t witnesses)
 	stopping->exits_slowly = true;
 	stopping->stop_slow = 1200 * MS;
 	order_switchover(standby(0)->id);
-	until(another_leads, 8000, "the target to take over");
+	until(is_promoting, 8000, "a promotion");
+	expect(sim.truth->sync.k == 1, "commits to wait for a standby");
 	expect(has_stopped() == (witnesses != 0),
 	    "the exit to be awaited only where no other standby is left");
-	expect(sim.truth->sync.k == 1, "commits to wait for a standby");
 	until(has_stopped, 3000, "the exit");
 	expect(stopping->pgdisk.shut_down, "a clean shutdown");
 	end_well();
