@@ -52,6 +52,7 @@ struct hearing {
 	 */
 	uint64_t replay_bytes;
 	int64_t replay_ms;
+	uint32_t connections;	/* when PostgreSQL last answered */
 	int64_t links_ms; /* for how long it has reported the same links */
 	int64_t full_ms;  /* ... and a full disk; see space_find_full() */
 	/*

@@ -622,6 +622,25 @@ test_asked_for(void)
 }
 
 static void
+test_starved_by_stop(void)
+{
+	begin_switchover();
+	report_of(1)->more.activity = (struct report_activity){
+		.connections = 500, .max_connections = 600
+	};
+	result_of(1, ORDER_DONE);
+	result_of(3, ORDER_DONE);
+	ok(carry_out(CMD_JOB_STEP), "a primary with 500 sessions is to stop");
+	see_step();
+	report_of(1)->more.activity = (struct report_activity){ 0 };
+	say(1);
+	primary_vanishes(3000, PORT_SILENT);
+	ok(wanted() != CMD_SEAL, "its silence is no failure at first");
+	primary_vanishes(1500, PORT_SILENT);
+	is_int(wanted(), CMD_SEAL, "... but when they have had time to exit");
+}
+
+static void
 test_switchover_crash(void)
 {
 	begin_switchover();
@@ -905,6 +924,7 @@ main(void)
 	test_target_must_answer();
 	test_target_gone_in_pause();
 	test_target_stops_late();
+	test_starved_by_stop();
 	test_another_goes_on();
 	test_asked_for();
 	test_out_of_reach();

@@ -684,12 +684,16 @@ static void
 test_late(void)
 {
 	cluster_start(3);
-	primary_dies();
+	primary_vanishes(2000, PORT_SILENT);
 	w.input.late = true;
 	is_int(decides(), DECIDE_NOTHING, "a turn that comes far too late "
 	    "decides nothing");
 	is_trace("this coordinator was stalled, so its reports are stale -> no "
 	    "action for two heartbeats\n", "why");
+	cluster_start(3);
+	primary_dies();
+	w.input.late = true;
+	is_int(wanted(), CMD_SEAL, "... except that a primary has crashed");
 	w.input.often_late = true;
 	ok(acts(DECIDE_TRANSFER, 3), "late again and again: hands over, not to "
 	    "the primary's node");

@@ -125,6 +125,7 @@ decide_gather_facts(const struct decide_input *in, struct facts *f)
 	liveness_primary(state, in->view, in->now, &f->evidence);
 	f->died = primary_died(f);
 	f->renewed = state_member(state, f->reign->primary_id) == NULL;
+	f->dying = primary_dying(f);
 	f->silent = !f->died && f->evidence.majority_silent &&
 	    (primary_stuck(f) || (f->evidence.unheard &&
 	    f->primary_liveness != LIVENESS_FRESH));
@@ -244,7 +245,7 @@ seal_while_dying(const struct facts *f, struct decision *d,
 	struct ruling ruling;
 	struct trace unsaid;
 
-	if (!primary_dying(f) || decide_death_cause(f) != CAUSE_CRASH ||
+	if (!f->dying || decide_death_cause(f) != CAUSE_CRASH ||
 	    f->primary->report.more.wal_state.fault != WAL_FAULT_NONE ||
 	    f->paused || f->job != NULL || state_waits_for_lease(f->state) ||
 	    decide_restarts_after_crash(f) ||
@@ -307,6 +308,22 @@ row_primary_renewed(const struct facts *f, struct decision *d,
 	    (unsigned long long)f->reign->epoch);
 }
 
+/*
+ * A shutdown wakes all backends at once, and each gets as much of the processors
+ * as the agent does.  An exit takes one to three milliseconds.
+ */
+#define EXIT_MS 5
+
+static bool
+may_be_starved_by_stop(const struct facts *f)
+{
+	return f->phase == REIGN_OPEN && decide_primary_stops(f) &&
+	    f->primary != NULL && !f->evidence.majority_clear &&
+	    monotime_diff_ms(f->in->now, f->primary->at) <
+	    liveness_detect_ms(f->state, f->in->view) +
+	    EXIT_MS * (int64_t)f->primary->connections;
+}
+
 static bool
 row_primary_silent(const struct facts *f, struct decision *d,
     struct trace *trace)
@@ -331,6 +348,11 @@ row_primary_silent(const struct facts *f, struct decision *d,
 	if (f->paused) {
 		trace_add(trace, "-> no action: automatic failover is paused");
 		d->obstacle = OBSTACLE_PAUSED;
+		return false;
+	}
+	if (may_be_starved_by_stop(f)) {
+		trace_add(trace, "-> waiting: its shutdown ends %u sessions",
+		    f->primary->connections);
 		return false;
 	}
 	if (decide_site_awaits_lease(f, trace))

@@ -22,6 +22,7 @@ struct facts {
 	enum liveness primary_liveness;
 	struct primary_evidence evidence;
 	bool died;		/* its guard says so, and it released */
+	bool dying;		/* its guard kills the remaining processes */
 	bool idle;		/* it has the lease, and nothing that runs */
 	bool renewed;		/* it has lost its state: is somebody else */
 	bool silent;		/* to a majority, the coordinator included */

@@ -708,6 +708,21 @@ next_coordinator(const struct facts *f, bool hearing_primary)
 	return best;
 }
 
+/*
+ * A stall can fake silence, but not the word of a guard.  Nor does it matter to a
+ * failover that began after it: every stall lasts for two heartbeats.
+ */
+static bool
+stall_is_irrelevant(const struct facts *f)
+{
+	if (f->phase == REIGN_OPEN)
+		return f->died || f->dying;
+	return f->phase != REIGN_WATCHED &&
+	    f->state->sealing.cause == CAUSE_CRASH &&
+	    monotime_diff_ms(f->in->now, f->in->phase_since) <
+	    2 * f->state->settings.heartbeat_ms;
+}
+
 bool
 decide_late(const struct facts *f, struct decision *d, struct trace *trace)
 {
@@ -718,7 +733,8 @@ decide_late(const struct facts *f, struct decision *d, struct trace *trace)
 		    "transfer its role to %s", next->name);
 		return server_action(d, DECIDE_TRANSFER, next->id);
 	}
-	if (!f->in->late || RULE_OFF("late-decides-nothing"))
+	if (!f->in->late || stall_is_irrelevant(f) ||
+	    RULE_OFF("late-decides-nothing"))
 		return false;
 	trace_add(trace, "this coordinator was stalled, so its reports are "
 	    "stale -> no action for two heartbeats");

@@ -327,6 +327,8 @@ state_hear(struct view *view, const struct report *report, monotime_t now)
 	note_diverged(slot, report, now);
 	note_replay(slot, report, now);
 	note_links(slot, report, now);
+	if (report->more.activity.max_connections != 0)
+		slot->connections = report->more.activity.connections;
 	slot->full_ms = space_find_full(report->space) < 0 ||
 	    space_find_full(slot->report.space) < 0 ? 0 :
 	    slot->full_ms + monotime_diff_ms(now, slot->at);
