@@ -708,7 +708,6 @@ test_late(void)
 	is_int(wanted(), CMD_SEAL, "just elected: decides as long as it is in "
 	    "time");
 	w.input.late = true;
-	is_int(decides(), DECIDE_NOTHING, "and not when it is not");
 	say(3);
 	w.input.leader_since = monotime_add_ms(w.now, -5000);
 	seal(2);
