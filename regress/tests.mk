@@ -56,6 +56,7 @@ F		=
 S		= 5
 FUZZ_SRC	:= $(wildcard $(srcdir)/regress/fuzz/$(or $F,*)_fuzz.c)
 MUTANTS		= $(addprefix obj/mutants/,sim raft_test gate_test \
+		  clone_options_test \
 		  children_test gateway_rule_test remedy_test \
 		  former_config_test forming_rule_test slot_copy_rule_test \
 		  damage_test decide_damage_test login_check_test \
@@ -235,6 +236,11 @@ obj/mutants/wal_reader_test: obj/mutants/regress/unit/wal_reader_test.o \
 	$(link) $(ALL_LIBS)
 obj/mutants/saving_test: obj/mutants/regress/unit/saving_test.o \
 		obj/mutants/src/postgres/config/postgres_conf.o $(ARCHIVES)
+	$(call say,LD)
+	$(link) $(ALL_LIBS)
+obj/mutants/clone_options_test: \
+		obj/mutants/regress/unit/clone_options_test.o \
+		obj/mutants/src/execute/clone_options.o $(ARCHIVES)
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
 obj/mutants/losses_test: obj/mutants/regress/unit/losses_test.o \

@@ -131,6 +131,9 @@ enum {
 	X(NUMBER, copy_corrupt_pages, "copy_corrupt_pages", SETTING_OPTIONAL,  \
 	    WORDS(0, "off", "on"),                                             \
 	    "off or on: clones and rewinds accept corrupt pages")              \
+	X(NUMBER, clone_from_backup, "clone_source", SETTING_OPTIONAL,         \
+	    WORDS(0, "auto", "backup"),                                        \
+	    "auto or backup: where a clone comes from without --source")       \
 	X(TEXT, maintenance_window, "maintenance_window", SETTING_OPTIONAL,    \
 	    WINDOW, "when patches take effect and hosts reboot; or off")       \
 	X(NUMBER, maintenance_timeout_ms, "maintenance_timeout",               \

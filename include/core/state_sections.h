@@ -31,6 +31,7 @@ enum section_tag {
 	SECTION_COLLATIONS,	/* see corruption.h */
 	SECTION_REMEDIES,	/* see remedy.h */
 	SECTION_WINDOW,		/* see window_rule.h */
+	SECTION_CLONE_SOURCES,	/* see clone_options.h */
 	SECTION_COUNT
 };
 

@@ -103,6 +103,9 @@ struct server {
 	struct origin refused_from;
 	char guard_program[CONF_PATH_MAX], copy_program[CONF_PATH_MAX];
 	char archive_program[CONF_PATH_MAX], upgrade_program[CONF_PATH_MAX];
+	char backup_program[CONF_PATH_MAX];
+	/* how a clone from the repository went, until it is an event; or "" */
+	char backup_event[ERRMSG_MAX];
 
 	struct postgres pg;
 	struct probe *probe;  /* NULL on a witness */

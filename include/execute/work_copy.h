@@ -134,7 +134,8 @@ enum spawn_kind {
 	SPAWN_BASEBACKUP,
 	/* failover-copy, which sends only differences. */
 	SPAWN_DELTA,
-	SPAWN_BACKUP, /* clone_command */
+	SPAWN_BACKUP,  /* clone_command */
+	SPAWN_RESTORE, /* failover-backup, for a standby */
 	SPAWN_VERIFY,
 	SPAWN_REWIND,
 	SPAWN_UPGRADE, /* failover-upgrade */
@@ -161,6 +162,9 @@ struct spawn {
 	bool every_byte;     /* SPAWN_VERIFY reads every byte */
 	const char *command; /* for SPAWN_BACKUP and SPAWN_PUSH */
 	const struct backup_order *order;
+	/* SPAWN_RESTORE takes a backup that leads to this timeline. */
+	const char *backup_program;
+	uint32_t timeline;
 	const char *archive_program; /* for SPAWN_PUSH */
 	const char *wal_name;
 	bool wal_is_aside;

@@ -137,13 +137,14 @@ enum backup_verb {
 	X(OPTIONAL_TEXT, progress, "progress", IF_SET)
 /* clang-format on */
 
-/* The reply to a "backup", "test", "walk", "make" or "feed" request. */
+/* The reply to a "backup", "test", "walk", "make", "feed" or "mark" request. */
 /* clang-format off */
 #define BACKUP_RESULT_FIELDS(X)                                                \
 	X(OPTIONAL_FLAG, full, "full", IF_SET)                                 \
 	X(OPTIONAL_FLAG, needs_backup, "broken", IF_SET)                       \
 	X(OPTIONAL_NUMBER, parent, "parent", IF_SET)                           \
 	X(TEXT, fork, "fork", IF_SET)                                          \
+	X(TEXT, wal_file, "wal_file", IF_SET)                                  \
 	X(TEXT, lsn, "lsn", IF_SET)                                            \
 	X(JSON, corrupt_nodes, "corrupt_nodes", IF_SET)                        \
 	X(TEXT, text, "text", IF_SET)

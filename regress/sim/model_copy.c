@@ -368,7 +368,7 @@ model_spawn(struct node *node, const struct spawn *spawn, char *errmsg)
 		return model_archive_spawn(node, spawn);
 	if (spawn->kind == SPAWN_UPGRADE)
 		return model_upgrade_spawn(node, spawn);
-	if (spawn->kind == SPAWN_BACKUP) {
+	if (spawn->kind == SPAWN_BACKUP || spawn->kind == SPAWN_RESTORE) {
 		(void)fail(errmsg, "the model has no backups");
 		return NULL;
 	}

@@ -380,6 +380,50 @@ test_damaged(void)
 	is_int(unsaid, 0, "without one, the plan says that it is damaged");
 }
 
+/* Judges by the simulated history, without lineage.c. */
+static bool
+suits_standby(const struct backup *backup)
+{
+	return !backup->damaged &&
+	    leads_to(life.timeline, backup->timeline, backup->stop.value) &&
+	    (life.lost == 0 ||
+		life.lost < backup->start.value / SEGMENT * SEGMENT ||
+		life.lost > life.lsn);
+}
+
+static void
+test_standby(void)
+{
+	static struct timeline_branch branch = { .catalog = &repository };
+	int wrong = 0, older = 0, none = 0, early = 0;
+
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		const struct backup *best = NULL;
+		lsn_t end;
+
+		live(seed);
+		end.value = life.timelines[life.timeline].archived;
+		for (size_t i = 0; i < repository.count; i++) {
+			life.backups[i].damaged = draw(3) == 0;
+			if (suits_standby(&life.backups[i]))
+				best = &life.backups[i];
+		}
+		(void)branch_read(&branch, life.timeline);
+		wrong += branch_backup_for_standby(&branch, end) != best;
+		none += best == NULL;
+		older += best != NULL &&
+		    best != &life.backups[repository.count - 1];
+		end.value += SEGMENT;
+		early += branch_backup_for_standby(&branch, end) != NULL;
+	}
+	is_int(wrong, 0,
+	    "a standby gets the newest sound backup that leads to the primary");
+	ok(older > 0 && none > 0,
+	    "%d times that is an older one, %d times none", older, none);
+	is_int(early, 0,
+	    "none fits while the archive lacks the primary's file");
+}
+
 static bool
 fall_back(json_t *plan)
 {
@@ -587,6 +631,7 @@ main(void)
 	ok(right > refused && refused > 0, "%d times were restored, %d refused",
 	    right, refused);
 	test_damaged();
+	test_standby();
 	test_latest();
 	test_latest_with_gap();
 	test_unreadable();

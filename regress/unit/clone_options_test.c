@@ -4,9 +4,12 @@
 #include "execute/clone_options.h"
 
 #include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tap.h"
+
+const char *mutant;
 
 static void
 test_read(void)
@@ -75,9 +78,55 @@ test_check(void)
 	}
 }
 
+static enum backup_choice
+choice_of(const char *args)
+{
+	struct clone_options options;
+
+	clone_options_read(args, &options);
+	return options.backup;
+}
+
+static void
+test_repository(void)
+{
+	static struct state state;
+	struct member self = { .reclone = 5, .reclone_tries = 1 };
+
+	is_int(choice_of("{\"token\":true}"), BACKUP_BY_SETTING,
+	    "a replacement goes by the setting");
+	is_int(choice_of("{\"copy\":{\"source\":\"backup\"}}"), BACKUP_DECLINED,
+	    "a source is a node, whatever its name");
+	is_int(choice_of("{\"copy\":{\"source\":\"\",\"from_backup\":true}}"),
+	    BACKUP_ASKED, "the repository has a key of its own");
+	ok(!clone_tries_repository(&state, &self, BACKUP_ASKED, false),
+	    "a repository is needed");
+	strcpy(state.repositories[0].spec.place, "/backups");
+	ok(!clone_tries_repository(&state, &self, BACKUP_BY_SETTING, false),
+	    "the default is a live node");
+	ok(clone_tries_repository(&state, &self, BACKUP_ASKED, true),
+	    "the operator's word counts");
+	state.settings.clone_from_backup = 1;
+	ok(clone_tries_repository(&state, &self, BACKUP_BY_SETTING, false),
+	    "so does the setting");
+	ok(!clone_tries_repository(&state, &self, BACKUP_DECLINED, false),
+	    "... unless the operator declines");
+	ok(!clone_tries_repository(&state, &self, BACKUP_BY_SETTING, true),
+	    "... or the old data may be the last");
+	self.reclone_tries = 2;
+	ok(!clone_tries_repository(&state, &self, BACKUP_BY_SETTING, false),
+	    "... or the last clone was in vain");
+	self.reclone_tries = 1;
+	state.upgrade.taken_us = 1;
+	ok(!clone_tries_repository(&state, &self, BACKUP_BY_SETTING, false),
+	    "... or an upgrade has left the node behind");
+}
+
 int
 main(void)
 {
+	mutant = getenv("MUTANT");
+	test_repository();
 	test_read();
 	test_check();
 	return done_testing();

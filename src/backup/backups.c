@@ -381,6 +381,10 @@ backups_turn(struct backups *backups)
 	(void)backups_files_follow(backups);
 	if (local->state.level < LEVEL_BACKUP || local_is_behind(local))
 		return;
+	if (backups->server->backup_event[0] != '\0')
+		(void)backups_record_event(backups,
+		    backups->server->backup_event);
+	backups->server->backup_event[0] = '\0';
 	/*
 	 * Backup jobs wait until the repositories' secrets have been fetched.
 	 */

@@ -57,6 +57,7 @@ enum request_flag {
 	X("remove", control_remove, AT_COORDINATOR)                            \
 	X("rejoin", control_rejoin, AT_COORDINATOR | ACTS)                     \
 	X("reclone", control_reclone, AT_COORDINATOR | ACTS)                   \
+	X("reclone-from", control_reclone, AT_COORDINATOR | ACTS)              \
 	X("invite", control_invite, AT_COORDINATOR | ADDS_MEMBER)              \
 	X("join", control_join, AT_COORDINATOR | NEEDS_STATE)                  \
 	X("admit", control_admit, AT_COORDINATOR | NEEDS_STATE)                \

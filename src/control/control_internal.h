@@ -263,6 +263,8 @@ void	request_agree(struct request *r, const struct command *command);
 /* ---- control_clone.c ---- */
 /* Returns false after refusing a name that no node can have. */
 bool	request_checks_name(struct request *r, const char *name);
+/* Returns false after refusing "--source backup" for lack of a repository. */
+bool	request_checks_repository(struct request *r);
 /* "copy" of a request, sound and with a source; NULL: it was refused. */
 json_t	*control_copy_options(struct request *r, bool witness);
 /* What a job remembers of them, to be freed; takes args.  NULL: refused. */

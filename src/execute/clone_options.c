@@ -5,8 +5,10 @@
 
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "core/mutant.h"
 #include "core/texts.h"
 #include "core/typed.h"
 #include "lib/fail.h"
@@ -51,7 +53,54 @@ clone_options_read(const char *args, struct clone_options *options)
 	options->tunnel_port = port > 0 && port <= UINT16_MAX ?
 	    (uint16_t)port : 0;
 	options->verify = json_flag(copy, "verify");
+	if (json_flag(copy, "from_backup"))
+		options->backup = BACKUP_ASKED;
+	else if (json_object_get(copy, "source") != NULL)
+		options->backup = BACKUP_DECLINED;
 	json_decref(object);
+}
+
+void
+clone_choice_row(const struct member *member, uint32_t incarnation,
+    enum backup_choice choice, struct section_row *row)
+{
+	*row = (struct section_row){ .tag = SECTION_CLONE_SOURCES };
+	snprintf(row->key, sizeof(row->key), "%s", member->name);
+	snprintf(row->value, sizeof(row->value), "%u %s", incarnation,
+	    choice == BACKUP_ASKED ? SOURCE_BACKUP : "auto");
+}
+
+enum backup_choice
+clone_choice_find(const struct state *state, const struct member *member,
+    uint32_t incarnation)
+{
+	struct section_row row;
+	char *word;
+
+	if (!section_find(&state->sections, SECTION_CLONE_SOURCES, member->name,
+	    &row) || strtoul(row.value, &word, 10) != incarnation)
+		return BACKUP_BY_SETTING;
+	return strcmp(word, " " SOURCE_BACKUP) == 0 ? BACKUP_ASKED :
+	    BACKUP_DECLINED;
+}
+
+/*
+ * A restore needs an empty directory, so the setting alone must not cost old
+ * data that may be the last.  After an upgrade or an accepted restore, the old
+ * files are more use than a backup.  A backup that did not lead to a streaming
+ * standby is not tried again within the hour.
+ */
+bool
+clone_tries_repository(const struct state *state, const struct member *self,
+    enum backup_choice choice, bool may_be_last)
+{
+	if (self == NULL || !repository_is_set(state, 0))
+		return false;
+	if (choice != BACKUP_BY_SETTING)
+		return choice == BACKUP_ASKED;
+	return state->settings.clone_from_backup &&
+	    (!may_be_last || RULE_OFF("restore-spares-last")) &&
+	    !state_has_left_behind(state, self) && self->reclone_tries <= 1;
 }
 
 static int

@@ -23,6 +23,8 @@ backup_is_wanted(const struct execute *ex)
 	const struct state *state = &ex->local->state;
 	const struct member *self = state_member(state, local_self(ex->local));
 
+	if (ex->rejoin->clone.from_repository)
+		return true;
 	if (ex->order.kind == ORDER_CLONE)
 		return strcmp(ex->rejoin->clone.options.source,
 		    COMMAND_SOURCE) == 0;

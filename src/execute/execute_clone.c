@@ -138,6 +138,8 @@ read_options(struct execute *ex)
 	struct clone_options *options = &ex->rejoin->clone.options;
 	const struct job *job = state_job(&ex->local->state,
 	    ex->order.job_id);
+	const struct member *self = state_member(&ex->local->state,
+	    local_self(ex->local));
 	char args[JOB_ARGS_MAX + 1];
 	struct text_look found = { .text = args, .size = sizeof(args) };
 
@@ -149,6 +151,8 @@ read_options(struct execute *ex)
 		args[0] = '\0';
 	clone_options_read(args, options);
 	options->source[0] = '\0';
+	options->backup = self == NULL ? BACKUP_BY_SETTING :
+	    clone_choice_find(&ex->local->state, self, ex->order.reclone);
 	options->tunnel_port = 0;
 	options->replace = options->adopt = false;
 }
@@ -175,6 +179,20 @@ require_source(struct execute *ex, struct clone_work *clone)
 	if (number[0] != '\0')
 		snprintf(clone->host, sizeof(clone->host), "%s", number);
 	return true;
+}
+
+static bool
+tries_repository(const struct execute *ex)
+{
+	const struct state *state = &ex->local->state;
+	const struct rejoin_part *part = ex->rejoin;
+	const bool has_old_data = ex->order.kind != ORDER_CLONE &&
+	    ex->server->control.exists && !part->markers.clone_half;
+
+	return !part->clone.repository_failed && part->clone.attempt == 0 &&
+	    clone_tries_repository(state, state_member(state,
+	    local_self(ex->local)), part->clone.options.backup,
+	    has_old_data && clone_may_be_last(ex));
 }
 
 static void
@@ -204,6 +222,7 @@ prepare(struct execute *ex)
 	    ex->local->state.generation > 1 &&
 	    ex->local->conf.bin_dir[0] != '\0';
 	clone->system_identifier = ex->local->state.system_identifier;
+	part->clone.from_repository = tries_repository(ex);
 	/* There is a manifest only of what is sent as a whole, and a backup is
 	 * put into an empty place. */
 	clone->send_all = part->clone.whole || part->clone.options.verify ||
@@ -262,6 +281,11 @@ finish_done(struct work *work)
 	ex->markers_known = false;
 	ex->history.known = false;
 	relapse_forget(ex);
+	if (ex->rejoin->clone.step == CLONE_FINISH &&
+	    ex->rejoin->clone.from_repository)
+		snprintf(ex->server->backup_event,
+		    sizeof(ex->server->backup_event), "%s was restored from a "
+		    "backup, and replays the archive", ex->local->conf.node);
 	ex->rejoin->clone.step = CLONE_DONE;
 	if (ex->order.kind == ORDER_CLONE)
 		execute_result(ex, ORDER_DONE, "%s", "");

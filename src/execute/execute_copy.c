@@ -69,6 +69,14 @@ clone_child_ended(struct execute *ex)
 
 /* ---- the copy ---- */
 
+static const char *
+source_name(const struct execute *ex)
+{
+	return ex->rejoin->clone.from_backup ?
+	    "the backup" :
+	    state_name(ex->rejoin->clone.source_id, &ex->local->state);
+}
+
 /* Progress changes every second, so it goes into the report but not the log. */
 static void
 say_progress(struct execute *ex)
@@ -79,7 +87,7 @@ say_progress(struct execute *ex)
 	snprintf(ex->message, sizeof(ex->message), "%s %s: %s",
 	    part->progress.phase == REJOINING_COMPARING ? "comparing with" :
 							  "copying from",
-	    state_name(part->clone.source_id, &ex->local->state),
+	    source_name(ex),
 	    progress_format(part->clone.done_bytes, part->clone.total_bytes,
 		monotime_diff_ms(local_clock(ex->local), part->progress.since),
 		text));
@@ -118,8 +126,11 @@ copy_line(void *arg, const char *line, bool is_error)
 		if (part->progress.done_bytes != 0)
 			say_progress(ex);
 	} else if (is_error && rejoin_phase_of_line(line) == REJOINING_NONE) {
+		const char *copier = part->clone.delta ? "failover-copy" :
+							 "pg_basebackup";
+
 		log_info("clone", "%s: %s",
-		    part->clone.delta ? "failover-copy" : "pg_basebackup",
+		    part->clone.from_repository ? "failover-backup" : copier,
 		    line);
 		note_error(ex, line);
 	}
@@ -147,14 +158,6 @@ is_early(const struct clone_run *clone, monotime_t now)
 	    (clone->options.tunnel_port != 0 ? TUNNEL_WAIT_MS : SLOT_WAIT_MS);
 }
 
-static const char *
-source_name(const struct execute *ex)
-{
-	return ex->rejoin->clone.from_backup ?
-	    "the backup" :
-	    state_name(ex->rejoin->clone.source_id, &ex->local->state);
-}
-
 /*
  * When the source rejects this node, its error message names the client address
  * that it saw, which address translation may have changed.  The address is
@@ -175,6 +178,21 @@ note_refusal(struct execute *ex, const char *node, const char *words)
 	    origin_is_number(seen->number) ? node : "");
 }
 
+/* The live node gets all its attempts, and reuses none of the restored files. */
+static void
+give_up_repository(struct execute *ex, const char *error)
+{
+	struct clone_run *clone = &ex->rejoin->clone;
+	char *event = ex->server->backup_event;
+
+	shorten_format(event, sizeof(ex->server->backup_event),
+	    "%s cannot use a backup, and copies a node: %s",
+	    ex->local->conf.node, error);
+	log_warning("clone", "%s", event);
+	clone->repository_failed = clone->whole = true;
+	clone->begun = ex->local->now;
+}
+
 void
 copy_failed(struct execute *ex, const struct child_result *result)
 {
@@ -191,7 +209,9 @@ copy_failed(struct execute *ex, const struct child_result *result)
 		clone_fail(ex, "clone", error);
 		return;
 	}
-	if (!clone->from_backup && is_early(clone, ex->local->now)) {
+	if (clone->from_repository) {
+		give_up_repository(ex, error);
+	} else if (!clone->from_backup && is_early(clone, ex->local->now)) {
 		clone->refused++;
 		log_info("clone",
 		    "could not start copying the data directory "
@@ -330,6 +350,28 @@ clone_source(struct execute *ex, char *host, size_t host_size, char *port,
 	    host_size, port, port_size);
 }
 
+static void
+start_restore(struct execute *ex)
+{
+	const struct settings *settings = &ex->local->state.settings;
+	struct spawn spawn = { .kind = SPAWN_RESTORE,
+		.source_id = ex->order.source_id,
+		.backup_program = ex->server->backup_program,
+		.timeline = state_reign(&ex->local->state)->timeline,
+		.timeout_ms = (uint32_t)settings->clone_command_timeout_ms,
+		.line = copy_line,
+		.done = copy_done };
+	struct child_result failure = { 0 };
+
+	if (clone_spawn(ex, &spawn, failure.error) != 0) {
+		copy_failed(ex, &failure);
+		return;
+	}
+	rejoin_begin_phase(ex, REJOINING_FETCHING);
+	ex->rejoin->clone.step = CLONE_COPYING;
+	execute_result(ex, ORDER_RUNNING, "copying from the backup");
+}
+
 void
 clone_start_copy(struct execute *ex)
 {
@@ -343,6 +385,10 @@ clone_start_copy(struct execute *ex)
 	};
 
 	clone->from_backup = backup_is_wanted(ex);
+	if (clone->from_repository) {
+		start_restore(ex);
+		return;
+	}
 	if (clone->from_backup) {
 		if (backup_begin(ex, copy_done, errmsg) != 0)
 			clone_fail(ex, "clone", errmsg);

@@ -36,8 +36,10 @@ struct clone_run {
 	bool cost_wal;
 	unsigned attempt; /* copies that were interrupted */
 	unsigned refused; /* copies that could not start */
-	bool from_backup; /* clone_command makes the copy */
-	bool delta;	  /* only differences are transferred */
+	bool from_backup; /* clone_command or failover-backup makes the copy */
+	/* failover-backup makes this attempt, or has failed at an earlier one */
+	bool from_repository, repository_failed;
+	bool delta; /* only differences are transferred */
 	/* directory to reuse data from, or "" */
 	char like[CONF_PATH_MAX];
 	bool whole;		      /* do not try a delta copy again */
@@ -180,7 +182,7 @@ void clone_stop_child(struct execute *ex);
 void clone_child_ended(struct execute *ex);
 
 /* ---- execute_backup.c ---- */
-/* Returns true if clone_command should make this copy. */
+/* Returns true if this copy should come from a backup. */
 bool backup_is_wanted(const struct execute *ex);
 /*
  * Starts clone_command, and calls done when it exits.  Returns -1 on failure.

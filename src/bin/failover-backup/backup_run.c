@@ -63,6 +63,8 @@ run_progress(struct backup_run *run, const char *format, ...)
 		(void)channel_send(run->caller,
 		    backup_reply_json(&(struct backup_reply){
 			.progress = text }));
+	else if (run->is_clone)
+		fprintf(stderr, "%s\n", text);
 	else {
 		printf("%c%s\n", BACKUP_PROGRESS_MARK, text);
 		(void)fflush(stdout);
@@ -115,8 +117,9 @@ run_scratch(struct backup_run *run, const char *name, char path[CONF_PATH_MAX])
 	if (run->scratch[0] != '\0')
 		return path_store(path, run->scratch, name, run->errmsg);
 	snprintf(pid, sizeof(pid), "%ld", (long)getpid());
-	if (path_store(parent, run->conf.state_dir, "scratch", run->errmsg) !=
-		0 ||
+	/* A clone that is cancelled must leave nothing in the state directory. */
+	if (path_store(parent, run->is_clone ? run->dir : run->conf.state_dir,
+		"scratch", run->errmsg) != 0 ||
 	    path_store(path, parent, pid, run->errmsg) != 0)
 		return -1;
 	(void)mkdir(parent, 0700);

@@ -31,6 +31,8 @@ struct backup_run {
 	struct backup_request request;
 	/* calling node, or NULL if the agent sent the request */
 	struct channel *caller;
+	/* The run fills a standby, and reports on stderr as pg_basebackup does. */
+	bool is_clone;
 	/* scratch directory; "" until first use */
 	char scratch[CONF_PATH_MAX];
 
@@ -137,6 +139,14 @@ json_t *verb_weigh(struct backup_run *run);
  * a line of progress.
  */
 void archive_current_wal(struct backup_run *run);
+
+/* ---- new_standby.c ---- */
+/*
+ * Fills this node's empty data directory as pg_basebackup would, from a backup
+ * that the archive connects with the primary on that timeline.  After a failure,
+ * the caller must empty the directory.
+ */
+int standby_restore(struct backup_run *run, const char *dir, uint32_t timeline);
 
 /* ---- saved_configuration.c ---- */
 /* Fills SAVED_DIRECTORY of this node. */

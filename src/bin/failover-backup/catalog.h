@@ -123,6 +123,13 @@ int branch_read(struct timeline_branch *branch, uint32_t timeline);
 bool branch_can_use(const struct timeline_branch *branch,
     const struct backup *backup);
 /*
+ * Returns the newest undamaged backup from which the archive leads without a gap
+ * to the branch's last archived file, and at least to `needed`; or NULL.
+ */
+const struct backup *branch_backup_for_standby(const struct timeline_branch
+						   *branch,
+    lsn_t needed);
+/*
  * Iterates over the windows of a branch, newest first.  Set window->first to
  * NULL to start.  Returns false after the oldest window.
  */

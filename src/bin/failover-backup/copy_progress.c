@@ -64,7 +64,14 @@ watch_files(void *arg)
 		    errno == EINVAL)
 			return NULL;
 		counted_bytes = restored_bytes(watch->copy->place.pg.data_dir);
-		if (counted_bytes < watch->total_bytes)
+		if (counted_bytes >= watch->total_bytes)
+			continue;
+		if (watch->copy->run->is_clone)
+			run_progress(watch->copy->run,
+			    "%" PRId64 "/%" PRId64 " kB (%" PRId64 "%%)",
+			    counted_bytes / 1024, watch->total_bytes / 1024,
+			    100 * counted_bytes / watch->total_bytes);
+		else
 			run_progress(watch->copy->run,
 			    "restored %" PRId64 " of %" PRId64 " MB",
 			    counted_bytes / MB, watch->total_bytes / MB);

@@ -71,23 +71,34 @@ serve_agent(struct backup_run *run, const char *dir)
 static int
 check_push(struct backup_run *run, const char *name)
 {
-	struct pgbackrest repo = { .run = run };
+	struct pgbackrest repo;
 
-	snprintf(repo.config, sizeof(repo.config),
-	    "--config=%s/repository1.conf", run->dir);
-	if (repository_spec_read(json_array_get(json_object_get(run->cluster,
-						    "repositories"),
-				     0),
-		&repo.spec, run->errmsg) != 0)
+	if (pgbackrest_open_first(run, &repo) != 0)
 		return 0;
 	return owner_check_push(&repo, 0, name);
+}
+
+static int
+serve_clone(struct backup_run *run, const char *dir, const char *timeline)
+{
+	pthread_t thread;
+	const int result = pthread_create(&thread, NULL, watch_agent, NULL) ==
+		0 ?
+	    standby_restore(run, dir, (uint32_t)strtoul(timeline, NULL, 10)) :
+	    fail(run->errmsg, "could not start a thread");
+
+	run_end(run);
+	if (result != 0)
+		fprintf(stderr, "error: %s\n", run->errmsg);
+	return result == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 static int
 usage(FILE *out, int status)
 {
 	fputs(
-	    "Usage: failover-backup DIRECTORY [answer | serve]\n"
+	    "Usage: failover-backup DIRECTORY [answer | serve | standby "
+	    "TIMELINE]\n"
 	    "Started by failoverd; see failover-backup(8).\n",
 	    out);
 	return status;
@@ -114,6 +125,8 @@ main(int argc, char **argv)
 		return usage(stdout, EXIT_SUCCESS);
 	else if (argc == 2 && argv[1][0] != '-')
 		return serve_agent(&run, argv[1]);
+	else if (argc == 4 && strcmp(argv[2], "standby") == 0)
+		return serve_clone(&run, argv[1], argv[3]);
 	else if (argc != 3 ||
 	    (strcmp(argv[2], "answer") != 0 && strcmp(argv[2], "serve") != 0))
 		return usage(stderr, EX_USAGE);

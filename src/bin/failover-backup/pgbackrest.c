@@ -4,6 +4,7 @@
  */
 #include "pgbackrest.h"
 
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,9 +21,12 @@
 #include "lib/path.h"
 #include "lib/stop_point.h"
 #include "pgbackrest/repository_conf.h"
+#include "postgres/tablespaces.h"
 
 #define IO_TIMEOUT_S 10
 #define DAY_S	     86400
+/* A member that stores the repository serves only so many connections. */
+#define PROCESSES_MAX 32
 /* status code in the output of `info` */
 #define STATUS_UNREADABLE 99
 /* exit status of archive-push if the archive has other contents for the segment */
@@ -100,6 +104,18 @@ pgbackrest_open(struct backup_run *run, size_t number, struct pgbackrest *repo)
 		run->errmsg) != 0)
 		return -1;
 	return pgbackrest_configure(repo);
+}
+
+int
+pgbackrest_open_first(struct backup_run *run, struct pgbackrest *repo)
+{
+	const json_t *all = json_object_get(run->cluster, "repositories");
+
+	*repo = (struct pgbackrest){ .run = run };
+	snprintf(repo->config, sizeof(repo->config),
+	    "--config=%s/repository1.conf", run->dir);
+	return repository_spec_read(json_array_get(all, 0), &repo->spec,
+	    run->errmsg);
 }
 
 /* ---- version ---- */
@@ -513,6 +529,34 @@ means_damage(int status)
 }
 
 /*
+ * A standby is restored with all cores, to this node's own locations.  pgBackRest
+ * refuses the location of a tablespace that is newer than the backup, which is
+ * right: replay would create that tablespace at the primary's path.
+ */
+static int
+add_clone_options(struct pgbackrest *repo, struct arguments *words)
+{
+	char places[PLACES_SIZE] = "", name[PLACE_NAME_MAX],
+	     path[CONF_PATH_MAX];
+	const char *rest = places;
+	cpu_set_t cores;
+
+	if (strstr(repo->spec.options, "process-max=") == NULL &&
+	    sched_getaffinity(0, sizeof(cores), &cores) == 0)
+		arguments_format(words, "--process-max=%d",
+		    CPU_COUNT(&cores) < PROCESSES_MAX ? CPU_COUNT(&cores) :
+							PROCESSES_MAX);
+	if (marker_read(repo->run->conf.state_dir, MARKER_TABLESPACES, places,
+		sizeof(places), repo->run->errmsg) < 0)
+		return -1;
+	while ((rest = places_next(rest, name, path)) != NULL)
+		arguments_format(words, "--%s-map=%s=%s",
+		    strcmp(name, PLACES_WAL) == 0 ? "link" : "tablespace", name,
+		    path);
+	return 0;
+}
+
+/*
  * Since 2.55, pgBackRest refuses every restore type but "immediate" unless the
  * backup is an ancestor of the newest timeline.  A restore empties the spool
  * directory, and since 2.56 it locks the stanza, so each restore gets its own
@@ -538,6 +582,8 @@ pgbackrest_restore(struct pgbackrest *repo, const char *label,
 	if (tablespaces != NULL)
 		arguments_format(&words, "--tablespace-map-all=%s",
 		    tablespaces);
+	if (repo->run->is_clone && add_clone_options(repo, &words) != 0)
+		return -1;
 	status = program_run(repo->run, words.argv, NULL);
 	if (status != 0)
 		return means_damage(status) ? 1 : -1;

@@ -30,6 +30,8 @@ struct pgbackrest {
 /* Opens the request's repository with the given index. */
 int pgbackrest_open(struct backup_run *run, size_t number,
     struct pgbackrest *repo);
+/* Opens the first repository without a request, by the agent's file for it. */
+int pgbackrest_open_first(struct backup_run *run, struct pgbackrest *repo);
 /* Writes the configuration file again, after spec.stanza has changed. */
 int pgbackrest_configure(struct pgbackrest *repo);
 

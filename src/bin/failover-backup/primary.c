@@ -100,7 +100,8 @@ verb_mark(struct backup_run *run)
 	for (polls = 0; polls < MARK_POLLS && access(path, F_OK) == 0; polls++)
 		(void)usleep(MARK_POLL_US);
 	if (polls < MARK_POLLS)
-		return json_object();
+		return backup_result_json(&(struct backup_result){
+		    .wal_file = name });
 	fail(run->errmsg, "WAL file %s has not been archived yet", name);
 	return NULL;
 }

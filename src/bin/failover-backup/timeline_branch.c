@@ -86,6 +86,25 @@ branch_can_use(const struct timeline_branch *branch,
 	    reach_of(branch, backup).value >= backup->stop.value;
 }
 
+const struct backup *
+branch_backup_for_standby(const struct timeline_branch *branch, lsn_t needed)
+{
+	const struct catalog *catalog = branch->catalog;
+	const lsn_t end = lsn_max(needed,
+	    lineage_end(&branch->lineage, &catalog->segments));
+
+	for (size_t i = catalog->count; i-- > 0;) {
+		const struct backup *backup = &catalog->backups[i];
+
+		if ((!backup->damaged || RULE_OFF("standby-sound-backup")) &&
+		    branch_can_use(branch, backup) &&
+		    (reach_of(branch, backup).value >= end.value ||
+			RULE_OFF("standby-has-wal")))
+			return backup;
+	}
+	return NULL;
+}
+
 bool
 branch_next_window(const struct timeline_branch *branch,
     struct recovery_window *window)

@@ -413,8 +413,10 @@ remove_agent_files(const struct marker *marker, const char *dir,
 			unlink(path);
 		if (strcmp(name, "backup") == 0 &&
 		    strcmp(dir, marker->run_dir) == 0 &&
-		    strcmp(dir, marker->state_dir) != 0)
+		    strcmp(dir, marker->state_dir) != 0) {
+			(void)entry_remove(PATH_JOIN(path, "scratch"), NULL);
 			remove_flat(path, marker->path);
+		}
 		for (size_t k = 0; k < COUNT_OF(agent_dirs); k++) {
 			if (strcmp(name, agent_dirs[k]) == 0)
 				remove_flat(path, marker->path);

@@ -435,7 +435,7 @@ main(int argc, char **argv)
 	    agent->server.upgrade_program,
 	    sizeof(agent->server.upgrade_program));
 	find_program(FAILOVERD_PKGLIBDIR, "failover-backup",
-	    services.backup_program, sizeof(services.backup_program));
+	    agent->server.backup_program, sizeof(agent->server.backup_program));
 	find_program(FAILOVERD_BINDIR, "failoverctl", services.failoverctl,
 	    sizeof(services.failoverctl));
 	(void)cgroup_enter();

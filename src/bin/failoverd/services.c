@@ -418,7 +418,7 @@ wire_control(struct services *services, struct control_parts *parts)
 	services->pooler.checker = services->checker;
 	services->backups = backups_new(&agent->server,
 	    &agent->coordinator.view, &services->membership.asker,
-	    services->backup_program);
+	    agent->server.backup_program);
 	*parts = (struct control_parts){ .local = &agent->local,
 		.server = &agent->server,
 		.configuration = &services->configuration,

@@ -37,7 +37,7 @@ struct services {
 	struct checker *checker;
 	struct virtual_ip virtual_ip;
 	struct backups *backups;
-	char backup_program[CONF_PATH_MAX], failoverctl[CONF_PATH_MAX];
+	char failoverctl[CONF_PATH_MAX];
 	/* This becomes local.peers once the node has a certificate. */
 	struct peers *port;
 	struct http *http;

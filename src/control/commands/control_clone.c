@@ -170,6 +170,41 @@ check_whole_source(struct request *r, uint32_t id)
 	return -1;
 }
 
+bool
+request_checks_repository(struct request *r)
+{
+	return repository_is_set(&r->local->state, 0) ||
+	    request_refuse(r, "Run failoverctl backup setup first, or omit "
+	    "--source.", "\"--source backup\" requires a backup repository");
+}
+
+/*
+ * "source" remains the node that is copied if the restore fails, or if the new
+ * host has an older agent.  A data node that is named "backup" is still meant
+ * by that name.  Returns false if the request has been refused.
+ */
+static bool
+choose_backup(struct request *r, json_t *copy)
+{
+	const struct state *state = &r->local->state;
+	const struct member *named = state_member_named(state, SOURCE_BACKUP);
+	const char *wanted = json_text(copy, "source");
+	const bool asked = strcmp(wanted, SOURCE_BACKUP) == 0 &&
+	    (named == NULL || !named->has_data);
+	const bool needs_node = json_object_get(copy, "max_rate") != NULL ||
+	    strcmp(json_text(copy, "via"), "ssh") == 0;
+
+	if (asked && needs_node)
+		return request_refuse(r, NULL, "--max-rate and --via ssh cannot "
+		    "be used with \"--source backup\"");
+	if (asked || (wanted[0] == '\0' && !needs_node &&
+	    state->settings.clone_from_backup)) {
+		json_object_del(copy, "source");
+		json_object_set_new(copy, "from_backup", json_true());
+	}
+	return !asked || request_checks_repository(r);
+}
+
 /* "" for the primary; -1: the request has been refused. */
 static int
 choose_source(struct request *r, json_t *copy)
@@ -266,7 +301,7 @@ control_copy_options(struct request *r, bool witness)
 	}
 	if (clone_options_check(copy, errmsg) != 0)
 		request_refuse(r, NULL, "%s", errmsg);
-	else if (witness || (may_compress(r, copy) &&
+	else if (witness || (may_compress(r, copy) && choose_backup(r, copy) &&
 	    choose_source(r, copy) == 0))
 		return copy;
 	json_decref(copy);

@@ -11,6 +11,10 @@
 #include "control_sites.h"
 #include "core/node_commands.h"
 #include "core/rejoin.h"
+#include "execute/clone_options.h"
+
+/* The node reads the row of --source again if its agent restarts. */
+#define SOURCE_KEPT_US	(INT64_C(30) * 86400 * 1000000)
 
 static const struct member *
 member_asked(struct request *r)
@@ -153,6 +157,38 @@ reclone_command(struct request *r, const struct member *member)
 	return command;
 }
 
+/*
+ * Has --source stored for the incarnation that the reclone is about to give the
+ * member.  Returns true if the request has its answer, or is run again.
+ */
+static bool
+awaits_source(struct request *r, const struct member *member,
+    const struct command *reclone)
+{
+	const struct state *state = &r->local->state;
+	const char *source = request_text_arg(r, "source");
+	enum backup_choice choice = BACKUP_BY_SETTING;
+	struct command command;
+
+	if (source[0] != '\0')
+		choice = strcmp(source, SOURCE_BACKUP) == 0 ? BACKUP_ASKED :
+		    BACKUP_DECLINED;
+	if (choice == BACKUP_ASKED && !request_checks_repository(r))
+		return true;
+	if (request_flag_arg(r, "dry_run") || choice ==
+	    clone_choice_find(state, member, state->next_incarnation))
+		return false;
+	if (!request_may_propose(r, reclone) ||
+	    request_awaits_level(r, LEVEL_RECOVERY))
+		return true;
+	request_new_command(&command, CMD_SECTION);
+	clone_choice_row(member, choice != BACKUP_BY_SETTING ?
+	    state->next_incarnation : 0, choice, &command.u.row);
+	command.u.row.until_us = command.time_us + SOURCE_KEPT_US;
+	request_propose(r, &command, request_run);
+	return true;
+}
+
 static void
 order_copy(struct request *r, const struct member *member)
 {
@@ -161,11 +197,11 @@ order_copy(struct request *r, const struct member *member)
 	struct decide_input input;
 
 	coordinator_input(r->coordinator, &input);
-	if (node_judge_clone(&input, member, strcmp(r->cmd, "rejoin") != 0,
+	if (!node_judge_clone(&input, member, strcmp(r->cmd, "rejoin") != 0,
 		&verdict))
-		request_propose_checked(r, &command, ordered);
-	else
 		request_refuse_verdict(r, &verdict);
+	else if (!awaits_source(r, member, &command))
+		request_propose_checked(r, &command, ordered);
 }
 
 void

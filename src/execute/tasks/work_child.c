@@ -73,6 +73,21 @@ start_backup(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
 	return child;
 }
 
+/* failover-backup exits when its stdin is closed, so it ends with the agent. */
+static struct child *
+start_restore(uv_loop_t *loop, const struct spawn *spawn,
+    struct child_spec spec, char *errmsg)
+{
+	const char *const argv[] = { spawn->backup_program,
+		PATH_JOIN(spawn->pg->run_dir, REPOSITORY_DIRECTORY), "standby",
+		PATH_FORMAT("%u", spawn->timeline), NULL };
+
+	spec.argv = argv;
+	spec.env = (const char *const *)environ;
+	spec.interactive = true;
+	return child_start(loop, &spec, errmsg);
+}
+
 /* Runs archive_command with the environment that PostgreSQL would give it. */
 static struct child *
 start_push(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
@@ -105,6 +120,8 @@ work_spawn(uv_loop_t *loop, const struct spawn *spawn, char *errmsg)
 
 	if (spawn->kind == SPAWN_BACKUP)
 		return start_backup(loop, spawn, spec, errmsg);
+	if (spawn->kind == SPAWN_RESTORE)
+		return start_restore(loop, spawn, spec, errmsg);
 	if (spawn->kind == SPAWN_UPGRADE)
 		return upgrade_request_start(loop, spawn->upgrade_program,
 		    spawn->upgrade, spawn->conf, spec, errmsg);

@@ -562,9 +562,9 @@ cmd_join(struct cli *cli)
 	{ "--tablespace-mapping", "OLD=NEW", .kind = VALUE_PAIR, \
 	    .repeatable = true, \
 	    .help = "relocate the tablespace in directory OLD to NEW" }, \
-	{ "--source", "auto|NODE|command", .kind = VALUE_WORD, \
-	    .help = "node to copy the data from (default: a standby close to " \
-	    "the primary, or else the primary)" }, \
+	{ "--source", "auto|NODE|backup|command", .kind = VALUE_WORD, \
+	    .help = "where the data comes from (default: the setting " \
+	    "clone_source; auto is a standby with little lag, or the primary)" }, \
 	{ "--max-rate", "RATE", \
 	    .help = "maximum transfer rate per second, such as 32M or 512k" }, \
 	{ "--compress", "zstd|gzip|none", .kind = VALUE_WORD, \

@@ -66,15 +66,23 @@ static int
 cmd_reclone(struct cli *cli)
 {
 	struct answer answer = { 0 };
-	char question[256];
-	const char *node;
+	const char *node, *source = cli_value(cli, "--source");
+	const bool restores = source != NULL && strcmp(source, "backup") == 0;
+	char question[512];
 
+	if (source != NULL && !restores && strcmp(source, "auto") != 0)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--source must be "
+		    "auto or backup, not \"%.64s\"", source);
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
 	snprintf(question, sizeof(question), "Stop %s and replace its data "
-	    "directory with a new copy of the primary? Replication slots that "
-	    "you have created on it will be lost. Continue?", node);
-	if (cli_call_confirmed(cli, "reclone", json_pack("{s:s}", "node", node),
+	    "directory with %s Replication slots that "
+	    "you have created on it will be lost. Continue?", node, restores ?
+	    "a restored backup? The old data is removed first, unless it can "
+	    "be set aside." : "a new copy of the primary?");
+	/* An older agent refuses the second name, but would ignore the key. */
+	if (cli_call_confirmed(cli, source == NULL ? "reclone" : "reclone-from",
+	    json_pack("{s:s,s:s*}", "node", node, "source", source),
 	    question, &answer) == EXIT_DONE)
 		await_streaming(cli, node, &answer);
 	return cli_finish(cli, &answer);
@@ -106,6 +114,9 @@ const struct cli_command command_rejoin = {
 };
 
 static const struct option_rule reclone_options[] = {
+	{ "--source", "auto|backup", .kind = VALUE_WORD,
+	    .help = "copy the primary, or restore a backup (default: the "
+	    "setting clone_source)" },
 	{ "--force", .help = FORCE_HELP },
 	{ "--dry-run", .help = "only show what would follow from the command" },
 	{ 0 }
