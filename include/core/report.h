@@ -525,6 +525,7 @@ struct report_window {
 	uint8_t wish;		/* enum turn_wish_kind */
 	int64_t ticket;		/* tells one request for a turn from another */
 	int64_t boot;		/* changes when the host boots */
+	bool lacks_zone;	/* It cannot work out when the window opens. */
 };
 
 /*

@@ -42,6 +42,8 @@ struct window_record {
 		int64_t windows; /* that have opened while a patch was due */
 		int64_t tries;	 /* in this round: two bits for each kind */
 	} nodes[MEMBERS_MAX];	 /* as in state->members */
+	/* The last turn whose work has failed. */
+	int64_t failed_member_id, failed_ticket;
 	char stopped[TEXT_MAX_LEN + 1]; /* why the round has stopped, or "" */
 };
 

@@ -25,7 +25,6 @@ struct window_look {
 
 	struct window_times times;
 	int64_t hour; /* in which the times were found */
-	char zone_error[ERRMSG_MAX];
 	struct report_window host;
 	uint64_t libc_inode; /* has_new_libc is about this installed file */
 };

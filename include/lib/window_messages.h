@@ -15,13 +15,18 @@
 	X(FLAG, needs_reboot, "reboot", IF_SET) \
 	X(FLAG, ends_with_boot, "ends_with_boot", IF_SET) \
 	X(FLAG, has_gateway, "gateway", IF_SET)
-/* If the turn is the caller's, "maintenance" has the arguments of that request. */
+/*
+ * If the turn is the caller's, "maintenance" has the arguments of that request.
+ * The last two fields are about the last turn whose work has failed.
+ */
 #define TURN_ANSWER_FIELDS(X) \
 	X(TEXT, cluster, "cluster", ALWAYS) \
 	X(FLAG, is_on, "on", ALWAYS) \
 	X(FLAG, is_open, "open", ALWAYS) \
 	X(FLAG, has_turn, "has_turn", ALWAYS) \
-	X(JSON, maintenance, "maintenance", ALWAYS)
+	X(JSON, maintenance, "maintenance", ALWAYS) \
+	X(TEXT, failed_node, "failed_node", ALWAYS) \
+	X(NUMBER, failed_ticket, "failed_ticket", ALWAYS)
 #define WINDOW_ORDER_FIELDS(X) \
 	X(NUMBER, kind, "kind", ALWAYS) \
 	X(NUMBER, member_id, "member", ALWAYS) \

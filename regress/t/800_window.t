@@ -21,6 +21,7 @@ my $w = Window->new($t);
 my @nodes = qw(n1 n2 n3);
 
 sub rounds { return scalar(() = $t->ctl_text(qw(events --after 0)) =~ /has opened/g) }
+sub turns_given { return scalar(() = $t->ctl_text(qw(events --after 0)) =~ /give a turn/g) }
 sub starts { return map { $t->answer($_, 'SELECT pg_postmaster_start_time()') } @nodes }
 
 $t->up;
@@ -30,7 +31,7 @@ my $library = $w->install_library;
 
 $w->shows(sub { $_[0]{opens} > time && $_[0]{closes} == $_[0]{opens} + 7200 },
     'init --set has set a window');
-like($t->ctl_text('status'), qr/Next maintenance window: .* Nothing is due/,
+like($t->ctl_text('status'), qr/Next maintenance window: \w+ [-\d]+ [:\d]+ until .* Nothing is due/,
     'status shows it');
 like($t->ctl_text(qw(config set), "maintenance_window=$_->[0]"), qr/^3 .*$_->[1]/,
     "\"$_->[0]\" is refused")
@@ -80,6 +81,13 @@ $t->sql($primary, 'DROP TABLE cache');
 $w->shows(sub { ($_[1]{primary} // $primary) ne $primary }, 'without it, the drill runs');
 $w->is_done('... once');
 
+# --- A reboot that is not asked for -----------------------------------------
+
+$t->node('n2')->ctl(qw(turn begin --dry-run --reboot));
+$w->is_held(qr/^n2 has not asked .*journalctl/, 'status points to the journal of the timer');
+like($t->node('n2')->said(qw(turn end)), qr/^exit 0: this host has no turn/,
+    'a host without a turn ends none');
+
 # --- A patch that waits -----------------------------------------------------
 
 $w->set("maintenance_window=$closed", 'maintenance_drill=off', 'max_connections=150');
@@ -112,7 +120,35 @@ like($node->said(qw(turn begin --now)), qr/^exit 0: .*may be stopped/, 'a turn b
 like($t->node('n1')->said(qw(turn begin --now --timeout 8s)),
     qr/^exit 1: .*turn of $name/, 'another host has to wait');
 ok($t->wait_finding('turn_overdue', $name), 'a turn that lasts too long is a finding');
-like($node->said(qw(turn end)), qr/^exit 0/, 'it ends when the host says so');
+
+my $other = $t->node('n1');
+my @turn = ($t->failoverctl, '-c', $other->conf, qw(turn run --now -- echo worked));
+
+# Starts a command that waits on the other host, and returns its pid and its output.
+sub start_waiter
+{
+	my $pid = open(my $out, '-|', 'sh', '-c', 'exec "$@" 2>&1', 'sh', @turn) or die $!;
+
+	like(scalar <$out>, qr/turn of $name/, 'a command waits');
+	return ($pid, $out);
+}
+
+my $given = turns_given();
+my ($pid, $out) = start_waiter();
+kill TERM => $pid;
+close $out;
+like($node->said(qw(turn end)), qr/^exit 0: .*has ended/, 'a turn ends when the host says so');
+like($node->said(qw(turn begin --now)), qr/^exit 0/, 'it takes another');
+is(turns_given(), $given + 1, '... and none went to a command that had given up');
+
+($pid, $out) = start_waiter();
+$node->ctl(qw(turn end --failed));
+like(join('', <$out>), qr/work on $name has failed/, 'work that fails refuses those who wait');
+close $out;
+is($? >> 8, 3, '... with status 3');
+like($t->ctl_text(qw(events --after 0)), qr/work on $name has failed, so/, '... and an event');
+like($other->said(qw(turn run --now -- echo worked)), qr/^exit 0: worked/,
+    'a later command gets its turn');
 ok($t->wait_healthy, 'the cluster is healthy');
 
 done_testing();

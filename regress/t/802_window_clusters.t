@@ -71,6 +71,8 @@ $n2->postgres_ok("$hr clone-standby n1.example.org --name n1 --accept-host-key "
 
 # --- Reboots ----------------------------------------------------------------
 
+$_->root_ok('cd /etc/failoverd; cp -p failoverd.conf copy.conf; echo [failoverd] >initial.conf
+    sed s/failoverd-hr/failoverd-retired/ hr.conf >retired.conf') for @hosts;
 $n1->write('/tmp/window.conf',
     $n1->postgres_ok("$sales config export") =~ s/^\[failoverd\]\n\K/$open\n/mr);
 $n1->postgres_ok("$sales --yes config apply /tmp/window.conf");
@@ -88,12 +90,26 @@ soon($sales, sub { $n1->postgres_ok("$sales events") =~ /window has opened/ },
     'one cluster opens its window');
 is_deeply([ $lan->barrier($n1)->{window}{turn}, @reboots ], [undef],
     '... which is not enough');
+soon($sales, sub { ($_[0]{window}{held} // '') =~ /has not asked/ }, 'status says so');
+like($n1->root_ok('journalctl -o cat -u failoverd-reboot | grep -e "^the reboot" -e ^/'),
+    qr{\Athe reboot waits for /etc/failoverd/hr\.conf: .*no maintenance_window.*\n\z},
+    'the journal names that cluster once, and no file that is not of a cluster');
 $n1->postgres_ok("$hr config set $open");
 soon($_, sub { @reboots == 2 && is_done($_[0]) }, 'with both, the round ends')
     for $sales, $hr;
 is_deeply([ sort @reboots ], [qw(n1 n2)], 'each host has rebooted once');
 unlike($n1->postgres_ok("$_ events"), qr/does not answer|has stopped:/,
     '... and no primary was lost') for $sales, $hr;
+
+# --- A zone that a member lacks ---------------------------------------------
+
+my ($bare) = grep { $_->name ne status($sales)->{coordinator} } @hosts;
+$bare->root_ok('rm /usr/share/zoneinfo/Asia/Tokyo');
+(grep { $_ != $bare } @hosts)[0]->postgres_ok(
+    "$sales config set maintenance_window='00:00-24:00 Asia/Tokyo'");
+soon($sales, sub { grep { $_->{text} =~ /does not know the time zone/ } @{$_[0]{warnings}} },
+    'status warns of a member that lacks the zone');
+$n1->postgres_ok("$sales config set $open");
 
 # --- The C library ----------------------------------------------------------
 

@@ -42,13 +42,14 @@ test_times(void)
 	opens("Sun 02:15-02:45 Europe/Berlin", 300, "Sun 10-31 00:15 30");
 	opens("Mon 02:00 Europe/Berlin", 84, "Mon 03-29 00:00 120");
 	opens("02:00 America/St_Johns", 0, "Fri 01-01 05:30 120");
+	opens("Sun 04:00-02:00 UTC", 0, "Sun 01-03 04:00 1320");
 	opens("Thu 23:00 - 01:00 UTC", 0, "Thu 12-31 23:00 120");
 	opens("mon-fri 14:00-14:03, 09:00-24:00 America/New_York", 1,
 	    "Fri 01-01 14:00 900");
 	opens("daily 00:10-00:13 00:05-00:08 utc", 0, "Fri 01-01 00:05 3");
 	ok(!window_is_on("") && !window_is_on("Off"), "off");
 	refused("Sun 02:00-04:00", "time zone");
-	refused("Sun 02:00 CET", "time zone");
+	refused("Sun 02:00 CET", "Area/City");
 	refused("Sun 02:00 Europe/Berlim", "not known");
 	refused("Sun 02:00 ../../etc/passwd", "time zone");
 	refused("Sun 02:00-02:00 UTC", "never");
@@ -188,32 +189,48 @@ test_holds(void)
 }
 
 static void
+maintain(uint32_t id, int64_t until_us)
+{
+	struct command command = command_of(CMD_MEMBER_MAINTENANCE);
+
+	command.u.maintenance.id = id;
+	command.u.maintenance.until_us = until_us;
+	apply(&command);
+}
+
+static void
 test_turns(void)
 {
-	struct command maintenance;
-
 	open_window();
 	facts.times = (struct window_times){ 0 };
 	host(1)->wish = host(3)->wish = WISH_WINDOW;
 	ok(!moves(), "no turn outside the window");
 	host(1)->wish = host(3)->wish = WISH_NOW;
 	host(3)->ticket = 7;
+	host(3)->needs_reboot = true;
 	ok(moves() && record().turn.member_id == 3,
 	    "--now, and the primary is last");
+	is_text(move.command.why, "turn --now: going to give a turn to n3",
+	    "... which is not the reboot that the host needs");
+	maintain(3, record().turn.until_s * 1000000 - 1);
+	ok(!moves(), "the operator's maintenance does not take the turn");
 	host(3)->ticket = 8;
-	ok(moves() && record().turn.member_id == 0,
-	    "a turn that nobody takes ends");
+	ok(moves() && record().turn.member_id == 0 &&
+		state_member(&w.state, 3)->maintenance_us != 0,
+	    "a turn that nobody takes ends, and leaves that maintenance alone");
+	maintain(3, 0);
 	moves();
-	maintenance = command_of(CMD_MEMBER_MAINTENANCE);
-	maintenance.u.maintenance.id = 3;
-	maintenance.u.maintenance.until_us = INT64_MAX;
-	apply(&maintenance);
+	maintain(3, record().turn.until_s * 1000000);
 	ok(moves() && record().turn.is_taken, "the next one is taken");
+	maintain(3, INT64_MAX);
 	host(3)->wish = WISH_NONE;
 	host(3)->boot++;
 	w.input.time_us += INT64_C(86400000000);
 	is_held("turn of n3");
-	host(3)->wish = WISH_END;
+	host(3)->wish = WISH_FAILED;
+	ok(moves() && record().failed_member_id == 3 &&
+		record().failed_ticket == 8 && record().stopped[0] == '\0',
+	    "work that fails with --now is recorded, and stops no round");
 	ok(moves() && moves() && record().turn.member_id == 0 &&
 		state_member(&w.state, 3)->maintenance_us != 0,
 	    "it ends when told, and leaves a longer maintenance alone");

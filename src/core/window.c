@@ -73,8 +73,9 @@ read_window(char *text, struct window *window)
 	if (window->zone[0] != '\0' &&
 	    (strchr(zone, '/') == NULL || zone[0] == '/' ||
 		strchr(window->zone, '.') != NULL))
-		return "it must end with a time zone, such as Europe/Berlin or "
-		       "UTC";
+		return "it must end with UTC or a time zone of the form "
+		       "Area/City, such as Europe/Berlin, not with an "
+		       "abbreviation such as CET";
 	shorten_format(days, sizeof(days), "%.*s 00:00", (int)(at - text),
 	    text);
 	if (schedule_parse(days, &schedule) != 0)

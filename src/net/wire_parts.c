@@ -305,6 +305,7 @@ format_window(struct codec *codec, struct report_window *part)
 	codec_enum(codec, &part->wish, WISH_FAILED);
 	codec_i64(codec, &part->ticket);
 	codec_i64(codec, &part->boot);
+	codec_bool(codec, &part->lacks_zone);
 }
 
 static void

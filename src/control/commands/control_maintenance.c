@@ -10,6 +10,7 @@
 #include "../control_internal.h"
 #include "../control_losses.h"
 #include "core/quantity.h"
+#include "core/window_rule.h"
 
 #define MAINTENANCE_S	(2 * 3600)
 #define MAINTENANCE_MAX_S (30 * 24 * 3600)
@@ -156,7 +157,9 @@ answer_preview(struct request *r, const struct member *member,
 static void
 begin_maintenance(struct request *r, const struct member *member)
 {
+	const bool is_turn = json_object_get(r->args, "window") != NULL;
 	int64_t seconds = json_number_of(r->args, "for");
+	struct window_record record;
 	struct command command;
 	char time[32];
 
@@ -175,10 +178,13 @@ begin_maintenance(struct request *r, const struct member *member)
 	request_new_command(&command, CMD_MEMBER_MAINTENANCE);
 	command.u.maintenance.id = member->id;
 	command.u.maintenance.until_us = clock_wall_us() + seconds * 1000000;
+	/* The window's rule knows the maintenance of a turn by its end. */
+	window_read_record(&r->local->state, &record);
+	if (is_turn && record.turn.member_id == member->id)
+		command.u.maintenance.until_us = record.turn.until_s * 1000000;
 	snprintf(command.why, sizeof(command.why), "%s was put into "
 	    "maintenance for %s %s", member->name, time,
-	    json_object_get(r->args, "window") != NULL ? "for its turn" :
-							 "by the operator");
+	    is_turn ? "for its turn" : "by the operator");
 	if (!request_may_propose(r, &command))
 		return;
 	if (request_flag_arg(r, "dry_run")) {

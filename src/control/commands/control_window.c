@@ -53,6 +53,9 @@ control_window_turn(struct request *r)
 	}
 	window_read_record(state, &record);
 	answer.has_turn = turn->member_id == local_self(r->local);
+	answer.failed_node = state_name((uint32_t)record.failed_member_id,
+	    state);
+	answer.failed_ticket = record.failed_ticket;
 	/* Another process than the one that began a turn may end it. */
 	if (wish.wish >= WISH_END) {
 		wish.ticket = turn->ticket;
@@ -60,7 +63,8 @@ control_window_turn(struct request *r)
 	}
 	if (wish.wish >= WISH_END && !answer.has_turn)
 		keeper->asked.wish = WISH_NONE;
-	else if (answer.is_on || wish.wish >= WISH_NOW)
+	else if (answer.is_on || wish.wish >= WISH_NOW ||
+	    wish.ticket == keeper->asked.ticket)
 		take_wish(keeper, &wish, r->local->now);
 	if (answer.has_turn && turn->ticket == wish.ticket && !turn->is_taken &&
 	    turn->until_s > now_s) {

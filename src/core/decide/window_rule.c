@@ -18,8 +18,6 @@
 #define KEY	  "round"
 #define NUMBERS	  (offsetof(struct window_record, stopped) / sizeof(int64_t))
 #define TRIES_MAX 2
-/* The clocks of the nodes may differ by this much. */
-#define CLOCKS_S 60
 
 struct window_round {
 	struct facts f;
@@ -74,6 +72,13 @@ stop(struct window_round *r, const char *format, ...)
 
 /* ---- a turn ---- */
 
+/* A maintenance that ends at another time than the turn is the operator's. */
+static bool
+has_own_maintenance(const struct window_turn *turn, const struct member *member)
+{
+	return member->maintenance_us == turn->until_s * 1000000;
+}
+
 static bool
 end_turn(struct window_round *r, const struct member *member)
 {
@@ -81,10 +86,7 @@ end_turn(struct window_round *r, const struct member *member)
 	const char *name = state_name((uint32_t)r->record.turn.member_id,
 	    r->f.state);
 
-	/* A maintenance that the operator has extended is the operator's. */
-	if (member == NULL || member->maintenance_us == 0 ||
-	    member->maintenance_us / 1000000 >
-		r->record.turn.until_s + CLOCKS_S) {
+	if (member == NULL || !has_own_maintenance(&r->record.turn, member)) {
 		r->record.turn = (struct window_turn){ 0 };
 		return store(r, "the turn of %s has ended", name);
 	}
@@ -112,12 +114,21 @@ follow_turn(struct window_round *r)
 		return end_turn(r, NULL);
 	shorten_format(r->move->held, sizeof(r->move->held),
 	    "it is the turn of %s", member->name);
-	if (!turn->is_taken && member->maintenance_us != 0) {
+	if (!turn->is_taken && has_own_maintenance(turn, member)) {
 		turn->is_taken = true;
 		return store(r, "%s", "");
 	}
-	if (wish == WISH_FAILED && may_stop)
-		return stop(r, "the work on %s has failed", member->name);
+	if (wish == WISH_FAILED && r->record.failed_ticket != turn->ticket) {
+		r->record.failed_member_id = id;
+		r->record.failed_ticket = turn->ticket;
+		if (may_stop)
+			return stop(r, "the work on %s has failed",
+			    member->name);
+		return store(r,
+		    "the work on %s has failed, so the hosts that wait for a "
+		    "turn are refused",
+		    member->name);
+	}
 	if (!turn->is_taken)
 		return (r->now_s > turn->until_s || wish >= WISH_END ||
 			   (host->is_known && wish == WISH_NONE)) &&

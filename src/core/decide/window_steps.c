@@ -133,7 +133,8 @@ window_step_text(const struct decide_input *input, struct window_step step,
 		    "apply pending settings by a rolling restart",
 		[WINDOW_DRILL] = "switch over, as a drill, from "
 	};
-	const bool is_turn = step.kind == WINDOW_TURN;
+	/* The timer that reboots a host never asks with --now. */
+	const bool is_turn = step.kind == WINDOW_TURN && !step.is_now;
 	const uint32_t id = step.member_id;
 
 	shorten_format(text, TEXT_MAX_LEN + 1, "%s%s%s",
@@ -141,7 +142,7 @@ window_step_text(const struct decide_input *input, struct window_step step,
 		"reboot " :
 		texts[step.kind],
 	    step.kind != WINDOW_SETTINGS ? state_name(id, input->state) : "",
-	    is_turn && !step.is_now && spares_gateway(input, id) ?
+	    is_turn && spares_gateway(input, id) ?
 		" only with maintenance_gateways=on, because it runs a "
 		"gateway" :
 		"");

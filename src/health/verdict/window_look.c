@@ -175,9 +175,9 @@ window_look_run(void *job, char *errmsg)
 	int agent, server = 0;
 
 	if (now_s >= look->times.closes_s || now_s / 3600 != look->hour)
-		look->times = window_look_times(look->setting, now_s,
-		    look->zone_error);
+		look->times = window_look_times(look->setting, now_s, errmsg);
 	look->hour = now_s / 3600;
+	look->host.lacks_zone = look->times.opens_s == 0;
 	agent = runs_old_file(getpid(), &look->libc_inode, errmsg);
 	look->libc_inode = 0;
 	if (look->postmaster != 0)

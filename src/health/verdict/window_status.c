@@ -27,6 +27,11 @@ warn_of_node(struct assessment *s, const struct window_record *record,
 		    "one; if its work is over, run failoverctl turn end on its "
 		    "host",
 		    name);
+	if (window_report(s->view, id)->lacks_zone)
+		status_warn(s, FINDING_window_stopped,
+		    "%s does not know the time zone of maintenance_window; "
+		    "install the package tzdata there",
+		    name);
 	if (times.opens_s != 0 && windows >= 2 &&
 	    window_patch_is_due(s->view, id))
 		status_warn(s, FINDING_patch_overdue,
@@ -56,10 +61,7 @@ window_warn(struct assessment *s)
 		is_due = is_due || window_patch_is_due(s->view, s->subject->id);
 	}
 	s->subject = NULL;
-	if (is_on && keeper->look.zone_error[0] != '\0')
-		status_warn(s, FINDING_window_stopped, "%s: %s",
-		    s->local->conf.node, keeper->look.zone_error);
-	else if (is_on && is_due && record.stopped[0] != '\0')
+	if (is_on && is_due && record.stopped[0] != '\0')
 		status_warn(s, FINDING_window_stopped,
 		    "the round of the last maintenance window has stopped: %s",
 		    record.stopped);
@@ -82,6 +84,16 @@ plan_json(const struct assessment *s, const struct window_facts *facts,
 		    json_message(window_step_text(&input, steps[i], held)));
 	if (count > 0 && !window_holds(&input, steps[0], held))
 		shorten_copy(held, TEXT_MAX_LEN + 1, s->parts->window->refusal);
+	if (!window_is_open(facts->times, input.time_us))
+		return plan;
+	for (unsigned i = 0; i < count && held[0] == '\0'; i++)
+		if (steps[i].is_skipped &&
+		    window_report(s->view, steps[i].member_id)->wish ==
+			WISH_NONE)
+			shorten_format(held, TEXT_MAX_LEN + 1,
+			    "%s has not asked for its reboot; run \"journalctl "
+			    "-u failoverd-reboot\" there",
+			    state_name(steps[i].member_id, s->state));
 	return plan;
 }
 

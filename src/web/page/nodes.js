@@ -158,7 +158,7 @@ function siteGroup(status, { name, votes, if_lost: lost }) {
 function windowText({ open, opens, closes, steps, held, stopped }) {
 	return el("p", { id: "window" },
 	    opens && (open ? `Maintenance window: open until ${stamp(closes)}. ` :
-		`Next maintenance window: ${stamp(opens)}. `),
+		`Next maintenance window: ${stamp(opens)} until ${stamp(closes)}. `),
 	    steps && (steps.length > 0 ? `It will ${steps.join("; ")}. ` : "Nothing is due. "),
 	    (stopped ?? held) && `No step can begin now: ${stopped ?? held}.`);
 }

@@ -16,13 +16,16 @@
 #include "lib/window_messages.h"
 #include "net/control.h"
 
-#define POLL_MS 1000
-#define BACK_MS 300000
+#define POLL_MS	 1000
+#define BACK_MS	 300000
+#define QUIET_MS 2000
 
 struct host_turn {
 	struct cli *cli;
 	struct turn_wish wish;
 	struct answer answer;
+	int64_t
+	    failed_ticket; /* of the first answer; -1 = there was none yet */
 };
 
 /* The result lasts until the next request, and is all 0 without an answer. */
@@ -36,19 +39,44 @@ ask(struct host_turn *turn, enum turn_wish_kind wish)
 	return turn_answer_read(answer_data(&turn->answer));
 }
 
+/* After a signal no request would be sent, but the agent must still be told. */
+static void
+forget_signal(void)
+{
+	(void)interrupt_poll(-1, 0, 0);
+	interrupt_end();
+	interrupt_begin();
+}
+
+/* Tells the agent that the turn is no longer wanted, and keeps the answer. */
+static void
+withdraw(const struct host_turn *turn)
+{
+	struct host_turn last = { .cli = turn->cli, .wish = turn->wish };
+
+	forget_signal();
+	turn->cli->timeout_ms = POLL_MS;
+	(void)ask(&last, WISH_NONE);
+	answer_clear(&last.answer);
+}
+
 /* Ends the turn, and waits until the node is back. */
 static void
 end_turn(struct host_turn *turn, enum turn_wish_kind wish)
 {
 	struct polling polling = { .every_ms = POLL_MS / 4,
 		.limit_ms = turn->cli->until_ms == 0 ? BACK_MS : 0 };
+	bool had_turn = false;
 
+	forget_signal();
 	turn->wish.needs_reboot = false;
 	while (cli_poll(turn->cli, &polling))
-		if (!ask(turn, wish).has_turn &&
-		    turn->answer.exit == EXIT_DONE) {
-			answer_set(&turn->answer, EXIT_DONE, NULL,
-			    "the turn has ended");
+		if (ask(turn, wish).has_turn)
+			had_turn = true;
+		else if (turn->answer.exit == EXIT_DONE) {
+			answer_set(&turn->answer, EXIT_DONE, NULL, "%s",
+			    had_turn ? "the turn has ended" :
+				       "this host has no turn");
 			return;
 		} else if (turn->answer.exit > EXIT_CANNOT_TELL)
 			return;
@@ -82,10 +110,12 @@ note_obstacle(struct cli *cli, struct polling *polling)
 {
 	json_t *status = cli_peek(cli, "status");
 	const json_t *window = json_object_get(status, "window");
+	const char *held = json_text_or(window, "held",
+	    "other steps come first");
 
 	cli_poll_note(polling, "waiting for this host's turn: %s",
-	    json_text_or(window, "stopped",
-		json_text_or(window, "held", "other steps come first")));
+	    cli_has(cli, "--now") ? held :
+				    json_text_or(window, "stopped", held));
 	json_decref(status);
 }
 
@@ -101,6 +131,26 @@ may_wait(struct host_turn *turn, bool is_on)
 	return false;
 }
 
+/* Returns true, with the answer set, if work has failed since the first answer. */
+static bool
+has_other_failed(struct host_turn *turn, const struct turn_answer *got)
+{
+	char text[ERRMSG_MAX];
+
+	if (turn->answer.exit != EXIT_DONE)
+		return false;
+	if (turn->failed_ticket < 0)
+		turn->failed_ticket = got->failed_ticket;
+	if (turn->failed_ticket == got->failed_ticket)
+		return false;
+	shorten_format(text, sizeof(text),
+	    "the work on %s has failed, so this host gets no turn",
+	    got->failed_node);
+	answer_set(&turn->answer, EXIT_REFUSED,
+	    "Find the cause, and then run this command again.", "%s", text);
+	return true;
+}
+
 static int
 begin_turn(struct host_turn *turn)
 {
@@ -112,17 +162,19 @@ begin_turn(struct host_turn *turn)
 		    is_now ? WISH_NOW : WISH_WINDOW);
 
 		if (!may_wait(turn, got.is_on) ||
+		    has_other_failed(turn, &got) ||
 		    (json_is_object(got.maintenance) &&
 			take_turn(turn, got.maintenance)))
 			return turn->answer.exit;
 		if (turn->answer.exit != EXIT_DONE)
 			cli_poll_note(&polling, "waiting: %s",
 			    json_text(turn->answer.object, "text"));
-		else if (is_now || got.is_open)
-			note_obstacle(turn->cli, &polling);
-		else
+		else if (!is_now && !got.is_open)
 			cli_poll_note(&polling,
 			    "waiting for the maintenance window");
+		/* At first, the obstacle that status names is another step's. */
+		else if (clock_now_ms() - polling.begun_ms >= QUIET_MS)
+			note_obstacle(turn->cli, &polling);
 	}
 	answer_set(&turn->answer, EXIT_DEGRADED, NULL,
 	    "gave up waiting for this host's turn");
@@ -209,6 +261,7 @@ cmd_turn(struct cli *cli)
 	const char *verb = cli_argument(cli, 1);
 	const bool runs = typed_is(verb, "run"), ends = typed_is(verb, "end");
 	struct host_turn turn = { .cli = cli,
+		.failed_ticket = -1,
 		.wish = { .ticket = clock_wall_us(),
 		    .needs_reboot = cli_has(cli, "--reboot"),
 		    .ends_with_boot = runs || cli_has(cli, "--reboot"),
@@ -225,7 +278,9 @@ cmd_turn(struct cli *cli)
 		    cli_has(cli, "--failed") ? WISH_FAILED : WISH_END);
 	else if (cli_has(cli, "--dry-run"))
 		look_at_window(&turn);
-	else if (begin_turn(&turn) == EXIT_DONE && runs)
+	else if (begin_turn(&turn) != EXIT_DONE)
+		withdraw(&turn);
+	else if (runs)
 		run_work(&turn);
 	interrupt_end();
 	return cli_finish(cli, &turn.answer);
@@ -238,7 +293,8 @@ static const struct option_rule turn_options[] = {
 	    .help = "the turn ends when the host has booted again" },
 	{ "--gateway", .only = "begin|run",
 	    .help = "with --reboot: wait unless maintenance_gateways is on" },
-	{ "--failed", .only = "end", .help = "stop the round of this window" },
+	{ "--failed", .only = "end",
+	    .help = "refuse the waiting hosts, and stop the round" },
 	{ "--dry-run", .only = "begin",
 	    .help = "only check that the window is open" },
 	{ 0 }

@@ -371,19 +371,32 @@ print_window(FILE *out, const json_t *window, const struct table_style *style)
 	const bool is_open = json_flag(window, "open");
 	const char *stopped = table_text(window, "stopped");
 	const char *held = table_text(window, "held");
-	char when[40], plan[ERRMSG_MAX] = "";
-	int64_t at_s;
+	const char *setting = table_text(window, "setting");
+	char opens[40], closes[40];
+	char when[ERRMSG_MAX] = "", plan[ERRMSG_MAX] = "";
+	int64_t opens_s, closes_s;
 	size_t i;
 
 	json_array_foreach(steps, i, step)
 		text_join(plan, sizeof(plan), "; ", "%s",
 		    json_string_value(step));
-	if (table_number(window, is_open ? "closes" : "opens", &at_s))
-		table_say(out, style, TONE_NONE, 2, "%s %s%s%s.",
-		    is_open ? "Maintenance window: open until" :
-			      "Next maintenance window:",
-		    clock_local_text(when, sizeof(when), "%a %Y-%m-%d %H:%M %Z",
-			at_s),
+	if (table_number(window, "opens", &opens_s) &&
+	    table_number(window, "closes", &closes_s))
+		text_append(when, sizeof(when), "%s until %s",
+		    is_open ? "open" :
+			      clock_local_text(opens, sizeof(opens),
+				  "%a %Y-%m-%d %H:%M", opens_s),
+		    clock_local_text(closes, sizeof(closes),
+			"%a %Y-%m-%d %H:%M %Z", closes_s));
+	/* The agent needs a moment to work out the times of a new setting. */
+	else if (setting != NULL && strcmp(setting, "off") != 0)
+		text_append(when, sizeof(when), "%s", setting);
+	if (when[0] != '\0')
+		table_say(out, style, TONE_NONE, 2, "%s window: %s%s%s.",
+		    is_open || json_number_of(window, "opens") == 0 ?
+			"Maintenance" :
+			"Next maintenance",
+		    text_clean(when),
 		    plan[0] != '\0'	     ? ". It will " :
 			json_is_array(steps) ? ". Nothing is due" :
 					       "",
