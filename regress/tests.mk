@@ -280,7 +280,7 @@ obj/mutants/%_test: obj/mutants/regress/unit/%_test.o $(MUTANT_CORE) \
 # model_control.c and model_shutdown.c in regress/sim replace these functions.
 SIM_WRAPPED	= clock_wall_us pending_ask raftio_force request_awaits_losses \
 		  request_names_differences upgrade_awaits_trial \
-		  pooler_let_go services_end
+		  pooler_let_go request_awaits_warm_cache services_end
 obj/regress/sim/sim obj/regress/sim/pairs obj/mutants/sim: \
     LDFLAGS += $(SIM_WRAPPED:%=-Wl,--wrap=%)
 obj/regress/sim/%: obj/regress/sim/%.o obj/libsim.a $(ARCHIVES)

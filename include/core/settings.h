@@ -149,7 +149,13 @@ enum {
 	    "off or on: the window also reboots hosts that run a gateway")     \
 	X(NUMBER, sites_are_near, SETTING_SITE_DISTANCE, SETTING_OPTIONAL,     \
 	    WORDS(0, "far", "near"),                                           \
-	    "far or near: far waits for the lease before it leaves a site")
+	    "far or near: far waits for the lease before it leaves a site")    \
+	X(NUMBER, warm_timeout_ms, "warm_timeout", SETTING_OPTIONAL,           \
+	    MS(60000, 0, 86400000),                                            \
+	    "how long the standbys may warm their caches for a switchover")    \
+	X(NUMBER, warm_rate_bytes, "warm_rate", SETTING_OPTIONAL,              \
+	    BYTES(67108864, 8388608, INT64_C(17179869184)),                    \
+	    "how much a standby reads per second to warm its cache")
 /* clang-format on */
 
 enum sslmode {

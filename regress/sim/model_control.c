@@ -12,6 +12,7 @@
 
 #include "../../src/control/commands/control_upgrade.h"
 #include "../../src/control/control_losses.h"
+#include "../../src/control/warm_cache.h"
 #include "../../src/control/control_pending.h"
 #include "health/check.h"
 #include "site.h"
@@ -138,6 +139,7 @@ model_control_ask(struct node *node, const char *cmd, json_t *args,
 __typeof__(clock_wall_us) __wrap_clock_wall_us;
 __typeof__(request_awaits_losses) __wrap_request_awaits_losses;
 __typeof__(request_names_differences) __wrap_request_names_differences;
+__typeof__(request_awaits_warm_cache) __wrap_request_awaits_warm_cache;
 __typeof__(upgrade_awaits_trial) __wrap_upgrade_awaits_trial;
 __typeof__(pending_ask) __wrap_pending_ask;
 __typeof__(raftio_force) __wrap_raftio_force, __real_raftio_force;
@@ -180,6 +182,14 @@ bool
 __wrap_request_names_differences(struct request *r)
 {
 	(void)r;
+	return false;
+}
+
+bool
+__wrap_request_awaits_warm_cache(struct request *r, uint32_t target)
+{
+	(void)r;
+	(void)target;
 	return false;
 }
 

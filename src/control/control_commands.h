@@ -76,6 +76,8 @@ enum request_flag {
 	X("restart", control_restart, AT_COORDINATOR | ACTS)                   \
 	X("pending", control_pending, HERE_ONLY)                               \
 	X("inventory", control_inventory, HERE_ONLY)                           \
+	X("cache-list", control_cache, HERE_ONLY)                              \
+	X("cache-read", control_cache, HERE_ONLY)                              \
 	X("slot-copies", control_slot_copies, AT_COORDINATOR | NEEDS_STATE)    \
 	X("reload", control_reload, AT_NODE | ACTS)                            \
 	X("check", control_check, HERE_ONLY)                                   \

@@ -83,6 +83,10 @@ struct request {
 		uint64_t epoch;		/* in which the nodes were asked */
 		json_t *report;		/* is added to the answer */
 	} losses;
+	struct {		/* see warm_cache.c */
+		uint64_t epoch;		/* in which it began; 0 = it has not */
+		uint32_t target;
+	} warming;
 	struct {		/* see control_forecast.c */
 		char warning[ERRMSG_MAX];	/* is added to the answer */
 		monotime_t ask_at;
@@ -118,6 +122,8 @@ const struct member *request_named_member(struct request *r);
 /* On the coordinator: the member's report, or NULL if it is not reporting. */
 const struct report *request_report(const struct request *r, uint32_t id);
 bool	request_primary_is_healthy(const struct request *r);
+/* On the coordinator: could a planned change make that standby the primary? */
+bool	request_may_take_over(const struct request *r, const struct member *member);
 bool	request_is_primary(const struct request *r, const struct member *member);
 bool	request_has_postgres(const struct request *r);
 

@@ -120,6 +120,12 @@ may_take_over(const struct request *r, enum losses_method method,
 		(method == LOSSES_COPIES && member->has_data));
 }
 
+bool
+request_may_take_over(const struct request *r, const struct member *member)
+{
+	return may_take_over(r, LOSSES_SWITCHOVER, member);
+}
+
 /*
  * Asks the next nodes for their inventories.  Returns false if no node is left
  * to ask.

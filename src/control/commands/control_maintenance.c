@@ -9,6 +9,7 @@
 #include "../control_forecast.h"
 #include "../control_internal.h"
 #include "../control_losses.h"
+#include "../warm_cache.h"
 #include "core/quantity.h"
 #include "core/window_rule.h"
 
@@ -191,6 +192,8 @@ begin_maintenance(struct request *r, const struct member *member)
 		answer_preview(r, member, time);
 		return;
 	}
+	if (request_is_primary(r, member) && request_awaits_warm_cache(r, 0))
+		return;
 	request_announce_losses(r);
 	request_propose(r, &command, maintenance_begun);
 }

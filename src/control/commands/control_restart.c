@@ -10,6 +10,7 @@
 #include "../control_forecast.h"
 #include "../control_internal.h"
 #include "../control_losses.h"
+#include "../warm_cache.h"
 #include "../control_pending.h"
 #include "core/copies.h"
 #include "core/node_commands.h"
@@ -314,6 +315,9 @@ begin_restart(struct request *r, const struct restart *restart)
 	    command.u.job.name : "one node at a time",
 	    restart->of_window ? "maintenance window" : "operator");
 	if (!request_may_propose(r, &command))
+		return;
+	if (restart->with_primary && restart->job.primary == RESTART_HAND_OVER &&
+	    !request_flag_arg(r, "dry_run") && request_awaits_warm_cache(r, 0))
 		return;
 	warn_of_commits(r, restart);
 	if (request_flag_arg(r, "dry_run")) {

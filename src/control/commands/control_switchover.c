@@ -11,6 +11,7 @@
 
 #include "../control_forecast.h"
 #include "../control_losses.h"
+#include "../warm_cache.h"
 #include "control_sites.h"
 #include "core/liveness.h"
 #include "core/node_commands.h"
@@ -218,6 +219,9 @@ do_switchover(struct request *r, uint32_t target)
 		preview_switchover(r, target, &trace);
 		return;
 	}
+	if (at_us == 0 &&
+	    request_awaits_warm_cache(r, named[0] != '\0' ? target : 0))
+		return;
 	request_announce_losses(r);
 	request_start_job(r, &command);
 }

@@ -1,0 +1,98 @@
+# 811: before a planned switchover, the standby reads what the primary has cached.
+# That leaves nothing in the database, and holds up no failover.
+#
+# Group: operations
+# Needs: util-linux-extra
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::Bin/lib";
+use Test::More;
+
+# A file in memory cannot leave the cache.
+BEGIN { $ENV{FAILOVERD_TEST_DIR} = '/var/tmp' }
+
+use FailoverdTest;
+use StopPoint;
+
+my $t = FailoverdTest->new->up;
+
+sub file_of
+{
+	my ($node, $table) = @_;
+
+	return $t->node($node)->dir . '/data/' .
+	    $t->sql($node, "SELECT pg_relation_filepath('$table')");
+}
+
+sub cached_mb
+{
+	my (undef, $bytes) = $t->run({}, qw(fincore -nbo RES), file_of(@_));
+
+	return int($bytes / 2**20);
+}
+
+# The primary has only the table "hot" in its buffers, and the standbys have neither.
+sub prepare
+{
+	my $primary = $t->wait_healthy->{primary};
+
+	$t->sql($primary, 'SELECT count(*) FROM hot');
+	for my $node (grep { $_ ne $primary } qw(n1 n2 n3)) {
+		$t->run({}, 'dd', 'of=' . file_of($node, $_),
+		    'conv=notrunc,fdatasync', qw(oflag=nocache count=0)) for qw(hot cold);
+		cached_mb($node, 'hot') == 0 or die "the file stays in the cache of $node\n";
+	}
+	return $primary;
+}
+
+sub command { return $t->ctl_text('--yes', @_) }
+
+$t->sql('n1', "CREATE TABLE $_ WITH (fillfactor = 10, autovacuum_enabled = off) AS "
+    . q{SELECT repeat('x', 500) FROM generate_series(1, 3840)}) for qw(hot cold);
+$t->sql('n1', 'VACUUM FREEZE hot', 'VACUUM FREEZE cold', 'CHECKPOINT');
+$t->wait_healthy;
+like(command('restart', $_), qr/^0 /, "$_ empties its buffers") for qw(n2 n3);
+like(command(qw(switchover n2)), qr/^0 /, 'n2 becomes the primary');
+
+prepare();
+like(command(qw(switchover n3)), qr/^0 (?!.*cold cache)/s, 'a switchover');
+is(cached_mb('n3', 'hot'), 30, '... has read the table that was in use');
+is(cached_mb('n3', 'cold'), 0, '... and not the other');
+is(cached_mb('n1', 'hot'), 0, '... on the named standby only');
+is($t->sql('n3', q{SELECT count(*) FROM pg_proc WHERE probin ~ 'buffercache'}), 0,
+    '... and has left no function');
+
+prepare();
+like(command(qw(maintenance n3 on)), qr/^0 /, 'maintenance of the primary');
+is(cached_mb($_, 'hot'), 30, "... has warmed $_") for qw(n1 n2);
+like(command(qw(maintenance n3 off)), qr/^0 /, '... and ends');
+
+command(qw(config set warm_timeout=1s warm_rate=8MB));
+prepare();
+like(command('switchover'), qr/^0 .*cold cache: warm_timeout has passed/s,
+    'the switchover goes on after warm_timeout, and says so');
+
+command(qw(config set warm_timeout=0));
+prepare();
+like(command('switchover'), qr/^0 /, 'a switchover with warm_timeout = 0');
+is(cached_mb($t->primary, 'hot'), 0, '... reads nothing');
+
+command(qw(config set warm_timeout=10min));
+my $old = prepare();
+my $standby = $t->node($old eq 'n1' ? 'n2' : 'n1');
+my $point = StopPoint->on_node($standby, 'cache-call');
+open my $said, '-|', 'sh', '-c', '"$@" 2>&1', 'sh',
+    $t->as_user($t->failoverctl, '-c', $standby->conf, qw(switchover --yes)) or die "$!\n";
+$point->wait_reached;
+$t->kill9($old, 'postmaster');
+ok($t->wait_status(sub { ($_[0]{primary} // $old) ne $old }, 60, 'a failover'),
+    'a failover does not wait for a standby that reads');
+$point->release;
+like(join('', <$said>), qr/not healthy|has become the primary/,
+    '... and the switchover is refused');
+close $said;
+
+done_testing;
