@@ -293,6 +293,8 @@ static const struct {
 	    "disk_unmounted" },
 	{ "disk-awaited", "... nor rewound or cloned into a mount point",
 	    "boot_without_disk" },
+	{ "stopped-is-read-again", "a stopped primary's data may have changed",
+	    "changed_while_stopped" },
 	{ "hand-copy-noticed", "a copy of a running primary is in doubt",
 	    "tablespace_disks_test" },
 	{ "tablespace-mounted", "an empty tablespace prevents a start",

@@ -104,7 +104,7 @@
 	/* scenario_damage.c */						\
 	X(files_removed) X(files_removed_everywhere)			\
 	X(files_removed_on_standbys) X(disk_unmounted) X(logins_refused) \
-	X(boot_without_disk) \
+	X(boot_without_disk) X(changed_while_stopped) \
 	X(setting_reset)						\
 	/* scenario_corruption.c */					\
 	X(corrupt_standby) X(corrupt_primary) X(other_collation)	\

@@ -81,15 +81,24 @@ damaged_awaits_person(const struct execute *ex, const struct step_facts *f)
 	    !RULE_OFF("disk-awaited");
 }
 
+/* Somebody may work on the data of a primary while it waits for its lease. */
+static bool
+waits_to_start(const struct execute *ex)
+{
+	return ex->order.kind == ORDER_PRIMARY && !ex->server->guarded &&
+	    ex->server->control_known && !ex->working &&
+	    !RULE_OFF("stopped-is-read-again");
+}
+
 /* pg_resetwal moves the end of the WAL forward, and no seal must report that. */
 void
 damaged_turn(struct execute *ex)
 {
 	struct server *server = ex->server;
 
-	if (!is_incomplete(ex))
+	if (!is_incomplete(ex) && !waits_to_start(ex))
 		return;
-	if (server->doubt == DOUBT_RESET) {
+	if (server->doubt == DOUBT_RESET && is_incomplete(ex)) {
 		server->control.shut_down = false;
 		server->control.shutdown_end_lsn = (lsn_t){ 0 };
 	}
