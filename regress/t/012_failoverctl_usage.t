@@ -941,7 +941,7 @@ sub test_completion
 {
 	agent(result(0, '', data => $status));
 	for my $case (['restore --node', 'n1 n2 n3'], ['switchover', 'n1 n2 n3'],
-	    ['clone-standby h --source', 'auto n1 n2 n3 command'],
+	    ['clone-standby h --source', 'auto n1 n2 n3 backup command'],
 	    ['clone-standby h --via =', 'direct ssh'],
 	    ['--format = json maintenance', 'n1 n2 n3'],
 	    ['maintenance n1', 'on off'], ['set n1 no_sync =', 'on off'],
