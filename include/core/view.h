@@ -52,9 +52,9 @@ struct hearing {
 	 */
 	uint64_t replay_bytes;
 	int64_t replay_ms;
-	uint32_t connections;	/* when PostgreSQL last answered */
-	int64_t links_ms; /* for how long it has reported the same links */
-	int64_t full_ms;  /* ... and a full disk; see space_find_full() */
+	uint32_t connections; /* when PostgreSQL last answered */
+	int64_t links_ms;     /* for how long it has reported the same links */
+	int64_t full_ms;      /* ... and a full disk; see space_find_full() */
 	/*
 	 * Time since which the member has held a lease under the same order
 	 * without a running PostgreSQL; never = PostgreSQL runs, or the member

@@ -12,8 +12,8 @@
 
 #include "../../src/control/commands/control_upgrade.h"
 #include "../../src/control/control_losses.h"
-#include "../../src/control/warm_cache.h"
 #include "../../src/control/control_pending.h"
+#include "../../src/control/warm_cache.h"
 #include "health/check.h"
 #include "site.h"
 
