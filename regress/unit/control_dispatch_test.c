@@ -5,6 +5,7 @@
  */
 #define control_promote	  test_promote
 #define raftio_may_decide test_may_decide
+#define raftio_raft	  test_raft
 #define request_forward	  test_forward
 #define request_result	  test_result
 #define local_self	  test_self
@@ -19,6 +20,7 @@
 static struct local local;
 static struct coordinator coordinator = { .local = &local };
 static struct request request;
+static struct raft raft;
 static int runs, forwards, answered;
 static bool in_office = true;
 
@@ -26,6 +28,12 @@ bool
 test_may_decide(const struct raftio *raftio)
 {
 	return raftio == local.raftio && in_office;
+}
+
+const struct raft *
+test_raft(const struct raftio *raftio)
+{
+	return raftio == local.raftio ? &raft : NULL;
 }
 
 uint32_t
@@ -72,6 +80,10 @@ ask_after_election(void)
 
 	coordinator.leader_since = local.now = monotime_from_ms(5000);
 	view_reset(&coordinator.view, local.now);
+	raft.progress[0] = (struct raft_progress){ .id = 2,
+		.acked_stamp = monotime_never() };
+	raft.progress_count = 1;
+	raft.election_ms = 1000;
 	json_decref(request.args);
 	request = (struct request){ .local = &local,
 		.coordinator = &coordinator };
@@ -128,8 +140,11 @@ main(void)
 	is_int(runs, 0, "one with a link is");
 	state_hear(&coordinator.view, &report, local.now);
 	turn_after(1);
+	is_int(runs, 0, "also when it has reported");
+	raft.progress[0].acked_stamp = local.now;
 	turn_after(1);
-	is_int(runs, 1, "until it has reported; the command runs once");
+	turn_after(1);
+	is_int(runs, 1, "until it has answered the log; the command runs once");
 
 	ask_after_election();
 	turn_after(local.state.settings.election_ms / 2);

@@ -96,7 +96,8 @@ find_command(const char *cmd)
 
 /*
  * Returns true if the coordinator was just elected and is still waiting for the
- * first report of a connected member.
+ * first report of a connected member, or for its first answer to the log, which a slow
+ * disk delays.  Until both have come, a forecast takes that member for missing.
  */
 static bool
 awaits_reports(const struct coordinator *coordinator)
@@ -107,11 +108,15 @@ awaits_reports(const struct coordinator *coordinator)
 	if (monotime_diff_ms(local->now, coordinator->leader_since) >=
 	    local->state.settings.election_ms / 2)
 		return false;
-	for (i = 0; i < local->link_count; i++)
-		if (local->links[i].member_id != 0 &&
-		    view_of(&coordinator->view, local->links[i].member_id) ==
-			NULL)
+	for (i = 0; i < local->link_count; i++) {
+		const uint32_t id = local->links[i].member_id;
+
+		if (id != 0 &&
+		    (view_of(&coordinator->view, id) == NULL ||
+			!raft_is_answering(raftio_raft(local->raftio), id,
+			    local->now)))
 			return true;
+	}
 	return false;
 }
 
