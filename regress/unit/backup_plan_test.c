@@ -424,6 +424,32 @@ test_standby(void)
 	    "none fits while the archive lacks the primary's file");
 }
 
+static void
+test_lost_wal(void)
+{
+	static struct timeline_branch branch = { .catalog = &repository };
+	int gaps = 0, missed = 0, early = 0;
+
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		struct recovery_window window = { 0 };
+
+		live(seed);
+		(void)branch_read(&branch, life.timeline);
+		if (life.lost == 0 || !branch_next_window(&branch, &window) ||
+		    window.reach.value != life.lost ||
+		    life.lost + SEGMENT > life.lsn)
+			continue;
+		gaps++;
+		missed += !branch_has_lost_wal(&branch, &window, (lsn_t){ 0 });
+		missed += !branch_has_lost_wal(&branch, &window,
+		    (lsn_t){ life.lost + SEGMENT });
+		early += branch_has_lost_wal(&branch, &window, window.reach);
+	}
+	ok(gaps > 0, "%d archives have a gap after the last backup", gaps);
+	is_int(missed, 0, "a file that has left the archive is noticed");
+	is_int(early, 0, "one that is still to be pushed is not lost");
+}
+
 static bool
 fall_back(json_t *plan)
 {
@@ -632,6 +658,7 @@ main(void)
 	    right, refused);
 	test_damaged();
 	test_standby();
+	test_lost_wal();
 	test_latest();
 	test_latest_with_gap();
 	test_unreadable();

@@ -181,8 +181,7 @@ check_last_backup(struct catalog *catalog)
 		fail(run->errmsg, "no backup can be restored");
 	else if (label[0] != '\0' && catalog_find(catalog, label) == NULL)
 		fail(run->errmsg, "backup %s is gone", label);
-	else if (branch_ends_in_gap(&branch, &window, name) ||
-	    window.reach.value < archived.value)
+	else if (branch_has_lost_wal(&branch, &window, archived))
 		fail(run->errmsg, "WAL file %s is missing",
 		    wal_name(lineage_file(&branch.lineage, window.reach, bytes),
 			bytes, name));

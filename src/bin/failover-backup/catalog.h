@@ -141,6 +141,13 @@ bool branch_next_window(const struct timeline_branch *branch,
  */
 bool branch_ends_in_gap(const struct timeline_branch *branch,
     const struct recovery_window *window, char name[WAL_NAME_MAX]);
+/*
+ * Returns true if the window ends at a file that should be in the archive.  archived
+ * is the start of the first file that is still to be pushed, or 0 if that is not
+ * known.  After a change of primary, later files can arrive before that one.
+ */
+bool branch_has_lost_wal(const struct timeline_branch *branch,
+    const struct recovery_window *window, lsn_t archived);
 /* Reads WAL to find the window's first and last restorable time. */
 int branch_measure(const struct timeline_branch *branch,
     struct recovery_window *window);

@@ -142,6 +142,17 @@ branch_ends_in_gap(const struct timeline_branch *branch,
 	return true;
 }
 
+bool
+branch_has_lost_wal(const struct timeline_branch *branch,
+    const struct recovery_window *window, lsn_t archived)
+{
+	char name[WAL_NAME_MAX];
+
+	return lsn_is_known(archived) ?
+	    window->reach.value < archived.value :
+	    branch_ends_in_gap(branch, window, name);
+}
+
 int
 branch_measure(const struct timeline_branch *branch,
     struct recovery_window *window)
