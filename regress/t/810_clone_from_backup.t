@@ -54,8 +54,12 @@ follows
 $t->refused('no repository', qr/requires a backup repository/, @$_, qw(--source backup))
     for [ $t->clone_args($n3) ], [qw(reclone n2 --yes)];
 $t->sql('primary', 'CREATE TABLE t (n int)');
+
+# A node that joins may get the repository's key before any other secret.
+$t->run({}, 'rm', '-r', $t->node('w1')->state_dir . '/secrets');
 $t->done('an encrypted repository', qw(backup setup --yes --test off --encrypt),
     '--key-file', $t->file('key', 'k' x 40), $place);
+unlike(log_of($t->node('w1')), qr/could not create file/, 'the key needs no other secret');
 my $label = newest();
 $t->refused('a rate', qr/--max-rate .* cannot be used/, $t->clone_args($n3,
     qw(--source backup --max-rate 1M)));

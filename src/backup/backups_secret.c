@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "lib/background.h"
+#include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -43,7 +44,8 @@ backups_read_secret(const struct conf *conf, uint64_t mark,
 
 /* A worker's task: write the file of a secret, or remove it if secret is "". */
 struct secret_file {
-	char path[PATH_BUFFER_SIZE], secret[REPOSITORY_SECRET_MAX];
+	char directory[PATH_BUFFER_SIZE], path[PATH_BUFFER_SIZE];
+	char secret[REPOSITORY_SECRET_MAX];
 	uint64_t mark;
 	backups_kept_fn *done; /* may be NULL */
 	void *arg;
@@ -54,10 +56,14 @@ file_run(void *job, char *errmsg)
 {
 	const struct secret_file *file = job;
 
-	if (file->secret[0] != '\0')
-		return file_write_text(file->path, file->secret, errmsg);
-	(void)unlink(file->path);
-	return 0;
+	if (file->secret[0] == '\0') {
+		(void)unlink(file->path);
+		return 0;
+	}
+	/* A node that joins may get this secret before any other. */
+	if (directory_make(file->directory, 0700, errmsg) != 0)
+		return -1;
+	return file_write_text(file->path, file->secret, errmsg);
 }
 
 static void
@@ -75,6 +81,8 @@ change_file(struct backups *backups, uint64_t mark, const char *secret,
 {
 	struct secret_file file = { .mark = mark, .done = done, .arg = arg };
 
+	path_format(file.directory, "%s/secrets",
+	    backups->local->conf.state_dir);
 	path_format(file.path, SECRET_PATH, backups->local->conf.state_dir,
 	    mark);
 	snprintf(file.secret, sizeof(file.secret), "%s", secret);
