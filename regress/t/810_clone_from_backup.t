@@ -176,6 +176,7 @@ subtest 'tablespaces, and a repository on a witness' => sub {
 	});
 	ok($log =~ /restoring backup/ && $log !~ /cannot use/, 'that one is used')
 	    or diag($log);
+	unlike($log, qr/not kept: could not read/, '... and no false reason is logged');
 	is_deeply([ map { readlink } glob $n4->data_dir . '/pg_tblspc/*' ], [$new],
 	    '... and the tablespace keeps its place');
 };

@@ -151,6 +151,7 @@ remove_old(const struct postgres *pg, char *errmsg)
 static int
 clear_away(const struct postgres *pg, struct clone_work *clone, char *errmsg)
 {
+	errmsg[0] = '\0';
 	/* A major upgrade has left the tables there for the copy to reuse. */
 	if (!clone->aside ||
 	    access(PATH_JOIN(pg->data_dir, "global/pg_control.old"), F_OK) ==
