@@ -3,6 +3,7 @@
 #
 # Group: operations
 # Needs: util-linux-extra
+# With --all: every-version
 
 use strict;
 use warnings;
@@ -34,6 +35,9 @@ sub cached_mb
 	return int($bytes / 2**20);
 }
 
+# Some machines take idle pages out of the cache although memory is free.
+sub is_warm { return cached_mb($_[0], 'hot') >= 24 }
+
 # The primary has only the table "hot" in its buffers, and the standbys have neither.
 sub prepare
 {
@@ -53,21 +57,29 @@ sub command { return $t->ctl_text('--yes', @_) }
 $t->sql('n1', "CREATE TABLE $_ WITH (fillfactor = 10, autovacuum_enabled = off) AS "
     . q{SELECT repeat('x', 500) FROM generate_series(1, 3840)}) for qw(hot cold);
 $t->sql('n1', 'VACUUM FREEZE hot', 'VACUUM FREEZE cold', 'CHECKPOINT');
+$t->sql('n2', q{ALTER SYSTEM SET shared_buffers = '1GB'});
 $t->wait_healthy;
 like(command('restart', $_), qr/^0 /, "$_ empties its buffers") for qw(n2 n3);
 like(command(qw(switchover n2)), qr/^0 /, 'n2 becomes the primary');
 
 prepare();
+my $temporary = $t->node('n2')->data_dir . '/base/pgsql_tmp';
+rmdir $temporary;
 like(command(qw(switchover n3)), qr/^0 (?!.*cold cache)/s, 'a switchover');
-is(cached_mb('n3', 'hot'), 30, '... has read the table that was in use');
+ok(is_warm('n3'), '... has read the table that was in use');
 is(cached_mb('n3', 'cold'), 0, '... and not the other');
 is(cached_mb('n1', 'hot'), 0, '... on the named standby only');
 is($t->sql('n3', q{SELECT count(*) FROM pg_proc WHERE probin ~ 'buffercache'}), 0,
     '... and has left no function');
+SKIP: {
+	skip 'pg_buffercache stores its result', 1
+	    if $t->sql('n3', 'SHOW server_version_num') >= 190000;
+	ok(!-e $temporary, '... and has written no temporary file for 1 GB of buffers');
+}
 
 prepare();
 like(command(qw(maintenance n3 on)), qr/^0 /, 'maintenance of the primary');
-is(cached_mb($_, 'hot'), 30, "... has warmed $_") for qw(n1 n2);
+ok(is_warm($_), "... has warmed $_") for qw(n1 n2);
 like(command(qw(maintenance n3 off)), qr/^0 /, '... and ends');
 
 command(qw(config set warm_timeout=1s warm_rate=8MB));

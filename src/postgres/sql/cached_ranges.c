@@ -26,30 +26,36 @@
 #define BURST_MS 125
 
 /*
- * The function of pg_buffercache exists only until the session ends, and the
- * transaction is never committed.  No event trigger fires for it.  The ranges grow
- * with shared_buffers, so that the list can cover them.
+ * The transaction that creates the function of pg_buffercache is never committed.
+ * The server does not notice that its client has given up, so it gets the limit too.
+ *
+ * The ranges grow with shared_buffers, so that the list can cover them, and only
+ * every mb-th buffer is counted.  The rows of a function in FROM would go to a
+ * temporary file, and so would a sort of them.
  */
 static const char list_sql[] =
-    "BEGIN READ WRITE; SET LOCAL session_replication_role = replica;"
-    "CREATE FUNCTION pg_temp.buffers() RETURNS SETOF record LANGUAGE c"
+    "BEGIN READ WRITE; SET LOCAL statement_timeout = '20s';"
+    "SET LOCAL enable_sort = off;"
+    "CREATE FUNCTION pg_temp.buffers(OUT id int, OUT file oid, OUT space oid,"
+    " OUT db oid, OUT fork int2, OUT block int8, OUT is_dirty bool,"
+    " OUT uses int2) RETURNS SETOF record LANGUAGE c"
     " AS '$libdir/pg_buffercache', 'pg_buffercache_pages';"
     "SELECT string_agg(line, '' ORDER BY buffers DESC, line) FROM ("
     " SELECT count(*) AS buffers, format(E'%s/%s%s %s %s\\n',"
     "  CASE space WHEN 1663 THEN 'base/' || db WHEN 1664 THEN 'global'"
     "  ELSE format('pg_tblspc/%s/PG_%s_%s/%s', space, major, catalog, db) END,"
     "  file, '.' || nullif(segment, 0), part * mb, mb) AS line"
-    " FROM pg_temp.buffers() AS b (id int, file oid, space oid, db oid,"
-    "  fork int2, block int8, is_dirty bool, uses int2),"
-    " (SELECT current_setting('server_version_num')::int / 10000 AS major,"
+    " FROM (SELECT pg_temp.buffers() AS buffer, * FROM ("
+    "  SELECT current_setting('server_version_num')::int / 10000 AS major,"
     "  (pg_control_system()).catalog_version_no AS catalog,"
     "  database_block_size AS size, blocks_per_segment AS blocks,"
     "  least(1 + pg_size_bytes(current_setting('shared_buffers')) / 2147483648,"
-    "   32) AS mb FROM pg_control_init() OFFSET 0) AS server,"
+    "   32) AS mb FROM pg_control_init() OFFSET 0) AS server) AS cache,"
+    " LATERAL (SELECT (buffer).*) AS fields,"
     " LATERAL (SELECT block / blocks AS segment,"
     "  block % blocks * size / 1048576 / mb AS part) AS place"
-    " WHERE fork = 0 GROUP BY space, db, file, segment, part, mb, major, "
-    "catalog"
+    " WHERE id % mb = 0 AND fork = 0"
+    " GROUP BY space, db, file, segment, part, mb, major, catalog"
     " ORDER BY 1 DESC LIMIT 10000) AS ranges";
 
 char *
