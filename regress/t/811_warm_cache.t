@@ -15,7 +15,7 @@ use Test::More;
 # A file in memory cannot leave the cache.
 BEGIN { $ENV{FAILOVERD_TEST_DIR} = '/var/tmp' }
 
-use FailoverdTest;
+use FailoverdTest qw(slurp);
 use StopPoint;
 
 my $t = FailoverdTest->new->up;
@@ -92,13 +92,35 @@ prepare();
 like(command('switchover'), qr/^0 /, 'a switchover with warm_timeout = 0');
 is(cached_mb($t->primary, 'hot'), 0, '... reads nothing');
 
-command(qw(config set warm_timeout=10min));
+command(qw(config set warm_timeout=10min warm_rate=64MB));
 my $old = prepare();
 my $standby = $t->node($old eq 'n1' ? 'n2' : 'n1');
-my $point = StopPoint->on_node($standby, 'cache-call');
-open my $said, '-|', 'sh', '-c', '"$@" 2>&1', 'sh',
-    $t->as_user($t->failoverctl, '-c', $standby->conf, qw(switchover --yes)) or die "$!\n";
-$point->wait_reached;
+
+# Starts a switchover on a node, and holds it while the standby reads.
+sub held_switchover
+{
+	my ($node) = @_;
+	my $point = StopPoint->on_node($standby, 'cache-call');
+	open my $said, '-|', 'sh', '-c', 'exec "$@" 2>&1', 'sh',
+	    $t->as_user('sh', '-c', 'echo $$; exec "$@"', 'sh', $t->failoverctl, '-c',
+	    $node->conf, qw(switchover --yes)) or die "$!\n";
+
+	$point->wait_reached;
+	return $point, $said, <$said> + 0;
+}
+
+my $coordinator = $t->node($t->coordinator);
+my ($other) = grep { $_ != $coordinator } map { $t->node($_) } qw(n1 n2 n3);
+my ($point, $said, $pid) = held_switchover($other);
+kill 'TERM', $pid;
+close $said;
+ok($t->wait_until(sub {
+	slurp($coordinator->state_dir . '/failoverd.log') =~ /command was interrupted/;
+}, 30, 'the end of the command'), 'the coordinator gives up an interrupted command');
+$point->release;
+is($t->wait_healthy->{primary}, $old, '... and the primary stays');
+
+($point, $said) = held_switchover($standby);
 $t->kill9($old, 'postmaster');
 ok($t->wait_status(sub { ($_[0]{primary} // $old) ne $old }, 60, 'a failover'),
     'a failover does not wait for a standby that reads');

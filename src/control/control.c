@@ -26,6 +26,7 @@
 #include "membership/forming.h"
 #include "net/control.h"
 #include "net/wire.h"
+#include "warm_cache.h"
 
 #define FORWARD_DEADLINE_MS	5000
 #define CONTROL_REQUEST_MS	30000	/* for a client to send its line */
@@ -428,6 +429,17 @@ take_request(struct control *control, const char *node,
 	json_decref(line);
 }
 
+struct request *
+request_find_sibling(const struct request *r, int64_t remote_id)
+{
+	for (struct request *one = r->control->requests; one != NULL;
+	    one = one->next)
+		if (one->remote_node[0] != '\0' && one->remote_id == remote_id &&
+		    strcmp(one->remote_node, r->remote_node) == 0)
+			return one;
+	return NULL;
+}
+
 /* Makes a request of that node, or of this agent if node is NULL. */
 static void
 ask(struct control *control, const char *node, const char *cmd, json_t *args,
@@ -661,6 +673,7 @@ on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buf)
 	if (got < 0) {
 		/* Nobody listens any more; what was begun goes on. */
 		r->waiting = NULL;
+		request_stop_warming(r);
 		if (!uv_is_closing((uv_handle_t *)stream))
 			uv_close((uv_handle_t *)stream, pipe_closed);
 		return;

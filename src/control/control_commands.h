@@ -78,6 +78,7 @@ enum request_flag {
 	X("inventory", control_inventory, HERE_ONLY)                           \
 	X("cache-list", control_cache, HERE_ONLY)                              \
 	X("cache-read", control_cache, HERE_ONLY)                              \
+	X("cache-stop", control_cache_stop, HERE_ONLY)                         \
 	X("slot-copies", control_slot_copies, AT_COORDINATOR | NEEDS_STATE)    \
 	X("reload", control_reload, AT_NODE | ACTS)                            \
 	X("check", control_check, HERE_ONLY)                                   \

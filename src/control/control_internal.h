@@ -86,6 +86,7 @@ struct request {
 	struct {		/* see warm_cache.c */
 		uint64_t epoch;		/* in which it began; 0 = it has not */
 		uint32_t target;
+		bool is_interrupted;	/* its client on another node is gone */
 	} warming;
 	struct {		/* see control_forecast.c */
 		char warning[ERRMSG_MAX];	/* is added to the answer */
@@ -101,6 +102,9 @@ void	request_result(struct request *r, int exit_status, const char *text,
 	    const char *hint, json_t *data);
 /* To the coordinator; -1 when there is none. */
 int	request_forward(struct request *r);
+/* Returns another request from the node that has sent r, or NULL. */
+struct request *request_find_sibling(const struct request *r,
+	    int64_t remote_id);
 bool	request_release(struct request *r);
 /*
  * Replaces r->memory by zeroed memory, which is wiped and freed with the request.

@@ -13,6 +13,7 @@
 #include "control_internal.h"
 #include "core/shorten.h"
 #include "lib/json_fields.h"
+#include "lib/log.h"
 #include "lib/stop_point.h"
 #include "postgres/cached_ranges.h"
 
@@ -22,6 +23,13 @@ MESSAGE_STRUCT(cache_message, RANGES_FIELDS)
 MESSAGE_FUNCTIONS(cache_message, RANGES_FIELDS)
 MESSAGE_DEFINE_TABLE(cache_message, RANGES_FIELDS)
 MESSAGE_DEFINE_CONVERSIONS(cache_message, RANGES_FIELDS)
+
+/* The number is the one under which the command was forwarded. */
+#define STOP_FIELDS(X) X(NUMBER, forward_id, "id", ALWAYS)
+MESSAGE_STRUCT(cache_stop, STOP_FIELDS)
+MESSAGE_FUNCTIONS(cache_stop, STOP_FIELDS)
+MESSAGE_DEFINE_TABLE(cache_stop, STOP_FIELDS)
+MESSAGE_DEFINE_CONVERSIONS(cache_stop, STOP_FIELDS)
 
 #define LIST "cache-list"
 #define READ "cache-read"
@@ -81,7 +89,34 @@ control_cache(struct request *r)
 	request_in_worker(r, WORKERS_INSPECT, call_run, call_done);
 }
 
+static void
+ignore_answer(void *arg, json_t *line)
+{
+	(void)arg;
+	(void)line;
+}
+
+void
+request_stop_warming(const struct request *r)
+{
+	if (r->forward_id != 0)
+		control_ask_node(r->control, r->forwarded_to, "cache-stop",
+		    MESSAGE_JSON_OF(cache_stop, .forward_id = r->forward_id),
+		    ignore_answer, NULL);
+}
+
 /* ---- on the coordinator ---- */
+
+void
+control_cache_stop(struct request *r)
+{
+	struct request *command = request_find_sibling(r,
+	    cache_stop_read(r->args).forward_id);
+
+	if (command != NULL)
+		command->warming.is_interrupted = true;
+	request_data(r, json_object());
+}
 
 static bool
 is_awaited(const json_t *line)
@@ -132,6 +167,13 @@ await_reads(struct request *r)
 	    state->settings.warm_timeout_ms);
 	char text[TEXT_MAX_LEN + 1];
 
+	if (r->warming.is_interrupted) {
+		log_info("control",
+		    "%s: the command was interrupted, and has changed nothing",
+		    r->cmd);
+		request_refuse(r, NULL, "the command was interrupted");
+		return;
+	}
 	if (reign->epoch != r->warming.epoch) {
 		request_refuse(r, NULL,
 		    "%s has become the primary in the meantime", reign->name);

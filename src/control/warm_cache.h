@@ -17,4 +17,10 @@ struct request;
  */
 bool request_awaits_warm_cache(struct request *r, uint32_t target);
 
+/*
+ * Tells the coordinator that the client of a forwarded command is gone.  A command
+ * that is still warming must not change the primary a minute later.
+ */
+void request_stop_warming(const struct request *r);
+
 #endif
