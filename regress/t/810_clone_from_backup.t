@@ -103,6 +103,7 @@ subtest 'a power cut in the middle' => sub {
 subtest 'reclone' => sub {
 	my $reclone = sub { $t->done("reclone @_", qw(reclone n3 --yes), @_) };
 
+	$t->done('a dry run', qw(reclone n3 --source backup --dry-run));
 	like(follows($n3, sub { $reclone->(qw(--source backup)) }),
 	    qr/restoring backup $label/, 'the option restores');
 	unlike(follows($n3, $reclone), qr/backup $label/, 'the default copies');
@@ -119,6 +120,19 @@ subtest 'a machine without data goes by the setting' => sub {
 		$t->run({}, 'rm', '-r', $node->data_dir);
 		$node->start;
 	}), qr/restoring backup $label/, 'it is restored');
+};
+
+subtest 'the restore stalls' => sub {
+	my $point = StopPoint->on_node($n3, 'restore-fetched');
+
+	$t->done('reclone', qw(reclone n3 --yes --source backup --no-wait));
+	$point->wait_reached;
+	like(follows($n3, sub {
+		$t->done('a short timeout', qw(config set clone_timeout=5s));
+		$t->wait_until(sub { log_of($n3) =~ /has sent nothing/ }, 60, 'the end');
+		$t->done('the usual one', qw(config set clone_timeout=60s));
+	}), qr/cannot use a backup.*has sent nothing.*copying from n\d/s, 'a node is copied');
+	$point->release;
 };
 
 subtest 'the backup expires during the restore' => sub {

@@ -92,6 +92,17 @@ prepare();
 like(command('switchover'), qr/^0 /, 'a switchover with warm_timeout = 0');
 is(cached_mb($t->primary, 'hot'), 0, '... reads nothing');
 
+subtest 'a script repeats a switchover that has begun' => sub {
+	my $next = $t->node($t->wait_healthy->{primary} eq 'n1' ? 'n2' : 'n1');
+	my $promotion = StopPoint->on_node($next, 'promotion-prepared');
+
+	like(command('switchover', $next->name, '--no-wait'), qr/^0 /, 'the first is accepted');
+	$promotion->wait_reached;
+	like(command('switchover'), qr/^3 .*already running(?!.*failoverctl failover)/,
+	    'the second is refused, without advice to fail over');
+	$promotion->release;
+};
+
 command(qw(config set warm_timeout=10min warm_rate=64MB));
 my $old = prepare();
 my $standby = $t->node($old eq 'n1' ? 'n2' : 'n1');

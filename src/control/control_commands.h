@@ -72,6 +72,7 @@ enum request_flag {
 	/* Older agents would ignore "dry_run" in these three, and act. */     \
 	X("remove-dry-run", control_remove, AT_COORDINATOR)                    \
 	X("reclone-dry-run", control_reclone, AT_COORDINATOR | ACTS)           \
+	X("reclone-from-dry-run", control_reclone, AT_COORDINATOR | ACTS)      \
 	X("tag-dry-run", control_tag, AT_COORDINATOR)                          \
 	X("restart", control_restart, AT_COORDINATOR | ACTS)                   \
 	X("pending", control_pending, HERE_ONLY)                               \

@@ -266,7 +266,8 @@ copy_watch(struct execute *ex)
 	int64_t limit_ms = clone_silence_ms(ex) *
 	    (clone->done_bytes == 0 ? 2 : 1);
 
-	if (clone->from_backup || clone->syncing ||
+	/* clone_command is the user's, and need not print anything. */
+	if ((clone->from_backup && !clone->from_repository) || clone->syncing ||
 	    monotime_diff_ms(ex->local->now, clone->heard) < limit_ms)
 		return;
 	snprintf(clone->error, sizeof(clone->error),

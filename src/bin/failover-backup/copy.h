@@ -158,6 +158,9 @@ bool copy_log_fix_cause(struct restored_copy *copy);
 /* Runs pgbackrest_restore() and reports its progress. */
 int copy_restore_files(struct restored_copy *copy, struct pgbackrest *repo,
     const json_t *plan, const char *tablespaces);
+/* Prints progress as pg_basebackup does, which is what the agent reads. */
+void copy_report_to_clone(struct backup_run *run, int64_t bytes,
+    int64_t total_bytes);
 /* Reports how much WAL a copy has replayed, if a progress line is due. */
 void copy_report_replay(void *arg);
 

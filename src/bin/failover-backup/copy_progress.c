@@ -49,12 +49,21 @@ restored_bytes(const char *data_dir)
 	return (int64_t)bytes;
 }
 
+void
+copy_report_to_clone(struct backup_run *run, int64_t bytes, int64_t total_bytes)
+{
+	run_progress(run, "%" PRId64 "/%" PRId64 " kB (%" PRId64 "%%)",
+	    bytes / 1024, total_bytes / 1024,
+	    total_bytes > 0 ? 100 * bytes / total_bytes : 100);
+}
+
+/* Nothing is said while nothing grows, so that a stalled restore is noticed. */
 static void *
 watch_files(void *arg)
 {
 	struct progress_watch *watch = arg;
 	struct timespec until;
-	int64_t pause_ms = 0, counted_bytes;
+	int64_t pause_ms = 0, said_bytes = 0, counted_bytes;
 
 	for (;;) {
 		pause_ms = next_pause_ms(pause_ms);
@@ -64,13 +73,13 @@ watch_files(void *arg)
 		    errno == EINVAL)
 			return NULL;
 		counted_bytes = restored_bytes(watch->copy->place.pg.data_dir);
-		if (counted_bytes >= watch->total_bytes)
+		if (counted_bytes >= watch->total_bytes ||
+		    counted_bytes == said_bytes)
 			continue;
+		said_bytes = counted_bytes;
 		if (watch->copy->run->is_clone)
-			run_progress(watch->copy->run,
-			    "%" PRId64 "/%" PRId64 " kB (%" PRId64 "%%)",
-			    counted_bytes / 1024, watch->total_bytes / 1024,
-			    100 * counted_bytes / watch->total_bytes);
+			copy_report_to_clone(watch->copy->run, counted_bytes,
+			    watch->total_bytes);
 		else
 			run_progress(watch->copy->run,
 			    "restored %" PRId64 " of %" PRId64 " MB",

@@ -304,10 +304,18 @@ do_failover(struct request *r, uint32_t target)
 void
 control_switchover(struct request *r)
 {
+	const struct job *job = state_running_job(&r->local->state,
+	    JOB_SWITCHOVER);
 	uint32_t target;
 
 	if (!resolve_target(r, &target))
 		return;
+	/* A primary that was stopped on purpose calls for no failover. */
+	if (job != NULL && !request_primary_is_healthy(r)) {
+		request_refuse(r, "Run failoverctl jobs to see its progress.",
+		    "a switchover is already running, as job %u", job->id);
+		return;
+	}
 	if (!request_primary_is_healthy(r)) {
 		request_refuse(r, "Run failoverctl failover instead.",
 		    "the primary is not healthy, and a switchover requires a "

@@ -109,7 +109,9 @@ const struct cli_command command_switchover = {
 	.example = "switchover n2",
 	.about = "Refused unless the primary is healthy. Asks for "
 	    "confirmation; without a terminal, --yes is required. --at "
-	    "schedules the switchover for later; see \"failoverctl jobs\".",
+	    "schedules the switchover for later; see \"failoverctl jobs\". "
+	    "Without --at and --force, the standbys first warm their caches, "
+	    "for at most warm_timeout.",
 	.options = switchover_options,
 	.args_max = 1,
 	.first = "NODE",
