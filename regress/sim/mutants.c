@@ -233,6 +233,8 @@ static const struct {
 	{ "stalled-leave", "so does one that flushes nothing",
 	    "pair_and_witness" },
 	{ "stall-is-news", "... unless the primary hangs", "decide_sync_test" },
+	{ "stalled-list-joined", "a standby joins a stalled list at once",
+	    "restart_meets_hung_standby" },
 	{ "vote-follows", "the only vote is the primary's", "vote_follows" },
 	{ "unheard-moves", "who does not hear the primary hands over",
 	    "pair_unheard" },

@@ -246,6 +246,7 @@
 	X(upgrade_meets_others) X(unreachable_is_failed_over)		\
 	X(port_meets_job) X(failover_meets_upgrade)			\
 	X(lost_after_switchover) X(stop_meets_hung_standby)		\
+	X(restart_meets_hung_standby)					\
 	X(promoted_while_stopping)					\
 	/* scenario_admit.c */						\
 	X(admit_each_in_turn) X(admit_name_in_use) X(admit_last_copy)	\

@@ -94,6 +94,12 @@ scenario_stop_meets_hung_standby(void)
 }
 
 void
+scenario_restart_meets_hung_standby(void)
+{
+	expect_clean("three/standby-hangs/restart-all");
+}
+
+void
 scenario_promoted_while_stopping(void)
 {
 	expect_clean("witness/stop-primary/primary-hangs");

@@ -195,6 +195,32 @@ test_stalled(void)
 }
 
 static void
+test_stalled_list(void)
+{
+	struct report *primary;
+	int i;
+
+	cluster_start(3);
+	sync_begin(1, 3, 0);
+	sync_done();
+	confirm();
+	report_of(2)->receiver_streaming = false;
+	say_all();
+	report_of(2)->receiver_streaming = true;
+	primary = report_of(1);
+	for (i = 0; i < 6; i++) {
+		is_int(wanted() == CMD_SYNC_BEGIN, false,
+		    "n2 waits for sync_join while n3 may only be slow");
+		pass_ms(200);
+		primary->flush_lsn.value += 100;
+		primary->walsenders[0].flush = primary->flush_lsn;
+		say_all();
+	}
+	is_int(wanted(), CMD_SYNC_BEGIN, "after half of sync_leave it joins");
+	ok(list_is(1, 2, 3), "... so that commits stay synchronous");
+}
+
+static void
 test_join(void)
 {
 	cluster_start(3);
@@ -556,6 +582,7 @@ main(void)
 #endif
 	test_leave();
 	test_stalled();
+	test_stalled_list();
 	test_join();
 	test_needed();
 	test_durability();

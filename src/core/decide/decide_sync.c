@@ -76,16 +76,39 @@ is_reserve(const struct facts *f, const struct member *member,
 	    decide_upstream_is_ready(f, member);
 }
 
+/* Have too few of the listed standbys flushed anything for half of sync_leave? */
+static bool
+list_is_stalled(const struct facts *f)
+{
+	const struct sync_list *list = &f->state->sync;
+	int i, stalled = 0;
+
+	for (i = 0; i < list->count; i++) {
+		const struct hearing *hearing = view_of(f->in->view,
+		    list->names[i].member_id);
+
+		stalled += hearing != NULL &&
+		    !monotime_is_never(hearing->stalled_since) &&
+		    monotime_diff_ms(f->in->now, hearing->stalled_since) >=
+		    f->state->settings.sync_leave_ms / 2;
+	}
+	return stalled > 0 && list->count - stalled < list->k &&
+	    !RULE_OFF("stalled-list-joined");
+}
+
 /*
  * Who flaps is kept waiting, because each time commits would wait for it.  Where
  * they are required to, and there are too few others, they wait for nobody
- * until it is back.
+ * until it is back.  Nor is there anything to lose while they wait for a
+ * stalled list, which would otherwise be emptied.
  */
 static int64_t
-join_ms(const struct settings *s, bool needed)
+join_ms(const struct facts *f, bool needed)
 {
-	return needed && s->durability == DURABILITY_REQUIRED ? 0 :
-	    s->sync_join_ms;
+	const struct settings *s = &f->state->settings;
+
+	return (needed && s->durability == DURABILITY_REQUIRED) ||
+	    list_is_stalled(f) ? 0 : s->sync_join_ms;
 }
 
 /*
@@ -118,7 +141,7 @@ belongs(const struct facts *f, const struct member *member, bool needed)
 		    RULE_OFF("stalled-leave"));
 	return !monotime_is_never(hearing->healthy_since) &&
 	    monotime_diff_ms(f->in->now, hearing->healthy_since) >=
-	    join_ms(s, needed) &&
+	    join_ms(f, needed) &&
 	    monotime_is_never(hearing->stalled_since) &&
 	    report_stream_to(&f->primary->report, member->id,
 		member->incarnation) != NULL;
