@@ -22,6 +22,8 @@
 #define LASTING_MS 5000
 #define BLIND_MS   1000
 #define ALERT_MS   60000
+/* Sessions were terminated without knowing which of them had the lock. */
+#define ANY_PID (-1)
 
 void
 locks_alert(struct locks *locks, monotime_t now)
@@ -59,16 +61,20 @@ static void
 end_sessions(struct locks *locks, pid_t postmaster, char *pids, monotime_t now)
 {
 	char who[TEXT_MAX_LEN + 1] = "";
-	bool has_ended = false;
-	pid_t pid;
+	pid_t pid, ended = 0;
 
 	while ((pid = (pid_t)strtol(pids, &pids, 10)) > 0) {
-		if (!has_ended)
+		if (ended == 0)
 			postgres_describe_backend(pid, who, sizeof(who));
-		has_ended |= procfs_signal_child(pid, postmaster, SIGTERM) == 0;
+		if (procfs_signal_child(pid, postmaster, SIGTERM) == 0 &&
+		    ended == 0)
+			ended = pid;
 	}
-	if (has_ended)
+	/* A session that is slow to exit has not locked the catalog again. */
+	if (ended != 0 && ended != locks->ended_pid &&
+	    locks->ended_pid != ANY_PID)
 		tell(locks, PATH_FORMAT("the session \"%s\"", who), now);
+	locks->ended_pid = ended;
 }
 
 static void
@@ -105,7 +111,8 @@ locks_take(struct locks *locks, pid_t postmaster, const PGresult *result,
 	if (pids[0] != '\0') {
 		locks_alert(locks, now);
 		end_sessions(locks, postmaster, pids, now);
-	}
+	} else
+		locks->ended_pid = 0;
 	if (other[0] == '\0' && prepared[0] == '\0')
 		locks->held_since = monotime_never();
 	else if (monotime_is_never(locks->held_since))
@@ -143,13 +150,14 @@ locks_note_probe(struct locks *locks, pid_t postmaster, enum lock_wait wait,
 		database = "";
 	count = postgres_end_transactions(postmaster,
 	    knows_roles ? database : NULL, locks->roles);
-	if (count > 0)
-		tell(locks,
-		    PATH_FORMAT("all %d sessions with a transaction%s%s", count,
-			knows_roles && database[0] != '\0' ? " in database " :
-							     "",
-			knows_roles ? database : ""),
-		    now);
+	if (count <= 0)
+		return;
+	locks->ended_pid = ANY_PID;
+	tell(locks,
+	    PATH_FORMAT("all %d sessions with a transaction%s%s", count,
+		knows_roles && database[0] != '\0' ? " in database " : "",
+		knows_roles ? database : ""),
+	    now);
 }
 
 void
