@@ -2,7 +2,8 @@
 #
 # A test in t/ mostly waits, so several run on each processor.  The other tests
 # compute, and one runs on each processor beside them.  A test that needs the
-# machine runs alone, after all others.
+# machine runs alone, after all others.  Of those that flood the processors, one runs
+# at a time.
 # The expected durations come from regress/durations.
 
 package Schedule;
@@ -25,7 +26,7 @@ use constant {
 	NEW_TEST_SECONDS => 60,		# assumed for an unlisted test in t/
 };
 
-# Returns a test's kind and its load.
+# Returns a test's kind, its load, and whether it floods the processors.
 sub weigh
 {
 	my $path = $_[0] =~ s{\@[^/]*\z}{}r;
@@ -33,7 +34,8 @@ sub weigh
 
 	return ('alone', 100) if Suite::needs($head, 'machine');
 	return ('computing', 100) if $path !~ m{(?:^|/)t/[^/]+\z};
-	return ('waiting', Suite::needs($head, 'hosts') ? HOSTS_LOAD : CLUSTER_LOAD);
+	return ('waiting', Suite::needs($head, 'hosts') ? HOSTS_LOAD : CLUSTER_LOAD,
+	    Suite::needs($head, 'processors'));
 }
 
 sub read_durations
@@ -52,9 +54,9 @@ sub new
 {
 	my ($class, $processors, @tests) = @_;
 	my %listed = read_durations();
-	my (%kind, %load);
+	my (%kind, %load, %floods);
 
-	($kind{$_}, $load{$_}) = weigh($_) for map { $_->[0] } @tests;
+	($kind{$_}, $load{$_}, $floods{$_}) = weigh($_) for map { $_->[0] } @tests;
 	my %seconds = map {
 		$_->[0] => $listed{basename($_->[0])} //
 		    ($kind{$_->[0]} eq 'waiting' ? NEW_TEST_SECONDS : 0)
@@ -64,6 +66,7 @@ sub new
 		processors => $processors,
 		kind => \%kind,
 		load => \%load,
+		floods => \%floods,
 		running => { alone => 0, waiting => 0, computing => 0 },
 		pending => [ map { TAP::Parser::Scheduler::Job->new(@$_) }
 		    sort { $seconds{$b->[0]} <=> $seconds{$a->[0]} } @tests ],
@@ -94,16 +97,24 @@ sub get_job
 	my $pending = $self->{pending};
 
 	for my $kind (qw(waiting computing alone)) {
-		my ($at) = grep { $self->{kind}{$pending->[$_]->filename} eq $kind }
-		    0 .. $#$pending or next;
-		my $load = $self->{load}{$pending->[$at]->filename};
+		my ($at) = grep {
+			my $file = $pending->[$_]->filename;
+
+			$self->{kind}{$file} eq $kind &&
+			    !($self->{floods}{$file} && $self->{is_flooded});
+		} 0 .. $#$pending or next;
+		my ($load, $floods) = map { $self->{$_}{$pending->[$at]->filename} } qw(load floods);
 
 		next if !$self->has_room($kind, $load);
 		my $job = splice @$pending, $at, 1;
 		$self->{running}{$kind} += $load;
 		$self->{has_computed} = 1 if $kind eq 'computing' &&
 		    !grep { $self->{kind}{$_->filename} eq $kind } @$pending;
-		$job->on_finish(sub { $self->{running}{$kind} -= $load });
+		$self->{is_flooded} = 1 if $floods;
+		$job->on_finish(sub {
+			$self->{running}{$kind} -= $load;
+			$self->{is_flooded} = 0 if $floods;
+		});
 		return $job;
 	}
 	return;

@@ -4,7 +4,7 @@
 # and again.  Synchronous replication, failovers and rejoins go as usual.
 #
 # Group: faults
-# Needs: root
+# Needs: root processors
 # With --all: every-version
 
 use strict;

@@ -80,16 +80,24 @@ isnt($status, 0, 'a test that gives up fails the run');
 like($said, qr/^Result: FAIL$/m, '... in the closing lines too');
 
 mkdir "$dir/t";
-my $schedule = Schedule->new(1, map { [ $_, s{.*/}{}r ] }
-    (map { put("$dir/t/timer$_.t", "# Needs: root machine\n") } 1, 2),
-    'obj/regress/unit/one_test', 'obj/regress/sim/sim',
-    map { put("$dir/t/$_.t", '') } 1 .. 4);
-my @rounds;
-while (my @jobs = map { $schedule->get_job } 1 .. 9) {
-	push @rounds, join ' ', map { $_->description } @jobs;
-	$_->finish for @jobs;
+
+sub rounds
+{
+	my $schedule = Schedule->new(1, map { [ $_, s{.*/}{}r ] } @_);
+	my @rounds;
+
+	while (my @jobs = map { $schedule->get_job } 1 .. 9) {
+		push @rounds, join ' ', map { $_->description } @jobs;
+		$_->finish for @jobs;
+	}
+	return \@rounds;
 }
-is_deeply(\@rounds, [ '1.t 2.t sim', '3.t 4.t one_test', 'timer1.t', 'timer2.t' ],
+
+is_deeply(rounds((map { put("$dir/t/timer$_.t", "# Needs: root machine\n") } 1, 2),
+    'obj/regress/unit/one_test', 'obj/regress/sim/sim', map { put("$dir/t/$_.t", '') } 1 .. 4),
+    [ '1.t 2.t sim', '3.t 4.t one_test', 'timer1.t', 'timer2.t' ],
     'the longest tests start first, and a test of timers runs alone');
+is_deeply(rounds((map { put("$dir/t/flood$_.t", "# Needs: processors\n") } 1, 2), "$dir/t/1.t"),
+    [ 'flood1.t 1.t', 'flood2.t' ], 'two tests that flood the processors do not meet');
 
 done_testing;
