@@ -110,6 +110,16 @@ $_->answer('SELECT pg_wal_replay_pause()') for $t->standbys($before = $t->wait_s
 write_alone('CREATE TABLE unreplayed ()');
 fail_over($before, 'a failover with both standbys paused');
 
+# The agent's statement succeeds, but has no effect.
+write_alone('ALTER FUNCTION pg_terminate_backend RENAME TO really_terminate',
+    q{CREATE FUNCTION pg_catalog.pg_terminate_backend(int) RETURNS bool
+    LANGUAGE sql AS 'SELECT false'});
+block('snapshot', $t->standbys($before = $t->wait_settled));
+fail_over($before, 'a failover although SQL does not end the readers');
+write_alone('DROP FUNCTION pg_terminate_backend(int)',
+    'ALTER FUNCTION really_terminate RENAME TO pg_terminate_backend');
+commits('the function is back');
+
 my ($fed, $other) = $t->standbys($t->wait_settled);
 $t->ctl(qw(config set), 'restore_command=sleep 600; false %f %p');
 $fed->cut_port('pg_port');

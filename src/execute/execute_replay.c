@@ -11,6 +11,7 @@
 #define BLOCKED_MS 300 /* Replay takes no longer if nothing is in its way. */
 #define AGAIN_MS   100
 #define SQL_MS	   1000
+#define STUCK_MS   3000
 
 static void
 answered(struct execute *ex, const char *error, bool is_news, const char *event)
@@ -117,13 +118,40 @@ watch_command(struct execute *ex)
 	guarded_stop(ex->server);
 }
 
+/* Until its checkpoint, a hook can still refuse a switchover. */
+static bool
+may_unblock(struct execute *ex)
+{
+	return !ex->order.checkpoint || execute_checkpoint_is_made(ex);
+}
+
+/*
+ * The statement may wait behind another one, or not find what blocks replay.  So
+ * only the progress of replay shows that it has worked.
+ */
+static void
+watch_progress(struct execute *ex, bool has_moved)
+{
+	const struct report *report = &ex->server->looked;
+	struct replay_run *run = &ex->standby->replay;
+	const bool is_at_end = lsn_is_known(report->receive_lsn) &&
+	    report->replay_lsn.value >= report->receive_lsn.value;
+
+	if (has_moved || is_at_end || !may_unblock(ex) ||
+	    local_is_behind(ex->local))
+		run->stuck_since = ex->local->now;
+	if (monotime_diff_ms(ex->local->now, run->stuck_since) < STUCK_MS)
+		return;
+	run->stuck_since = ex->local->now;
+	end_all_readers(ex);
+}
+
 static void
 unblock(struct execute *ex)
 {
 	struct postmaster_look ask = { 0 };
 
-	/* Until its checkpoint, a hook can still refuse a switchover. */
-	if (ex->order.checkpoint && !execute_checkpoint_is_made(ex))
+	if (!may_unblock(ex))
 		return;
 	if (ex->standby->replay.has_terminated)
 		(void)execute_ask_postmaster(ex, TASK_WAKE_REPLAY, &ask);
@@ -148,6 +176,7 @@ replay_turn(struct execute *ex)
 	const struct report *report = &ex->server->looked;
 	struct replay_run *run = &ex->standby->replay;
 	const monotime_t now = ex->local->now;
+	const bool has_moved = report->replay_lsn.value != run->replayed.value;
 	enum replay_need need;
 
 	if (guarded_state(ex->server) != PG_RUNNING)
@@ -161,11 +190,13 @@ replay_turn(struct execute *ex)
 		*run = (struct replay_run){ .due = monotime_add_ms(now,
 						BLOCKED_MS) };
 	if (need != run->need)
-		run->changed = run->moved = now;
-	if (report->replay_lsn.value != run->replayed.value)
+		run->changed = run->moved = run->stuck_since = now;
+	if (has_moved)
 		run->moved = now;
 	run->need = need;
 	run->replayed = report->replay_lsn;
+	if (need != REPLAY_UNNEEDED)
+		watch_progress(ex, has_moved);
 	if (need == REPLAY_UNNEEDED || ex->standby->is_unblocking ||
 	    monotime_before(now, run->due) || local_is_behind(ex->local))
 		return;

@@ -21,6 +21,7 @@ struct replay_run {
 	monotime_t due;	    /* the next search for what blocks replay */
 	lsn_t replayed;
 	monotime_t moved;
+	monotime_t stuck_since; /* when replay was last seen to get on */
 	bool has_terminated, has_restarted;
 	lsn_t goal; /* what had been received at goal_set */
 	monotime_t goal_set;
