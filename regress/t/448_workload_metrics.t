@@ -48,8 +48,10 @@ my $before = reaches('n1', 'xid_age', 0, 'the primary has an age');
 is($before->{connections_limit}, 97, 'the limit leaves out the reserved connections');
 my @sleepers = map { ($t->node('n1')->sleeper)[0] } 1 .. 8;
 reaches('n1', 'connections', 9, 'sessions are counted');
-$t->sql('n1', q{SELECT pg_terminate_backend(pid) FROM pg_stat_activity
-    WHERE wait_event = 'PgSleep'});
+my $sleeping = q{FROM pg_stat_activity WHERE wait_event = 'PgSleep'};
+$t->wait_until(sub { $t->sql('n1', "SELECT count(*) $sleeping") == @sleepers }, 30,
+    'the queries of all sessions') or die "stopped\n";
+$t->sql('n1', "SELECT pg_terminate_backend(pid) $sleeping");
 waitpid $_, 0 for @sleepers;
 
 repeat(3000, 'PERFORM pg_current_xact_id(); ROLLBACK');
