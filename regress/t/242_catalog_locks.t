@@ -30,7 +30,7 @@ sub wait_event
 	my ($pattern) = @_;
 
 	return $t->wait_until(sub { (($t->ctl('events'))[1] =~ s/\s+/ /gr) =~ $pattern },
-	    30, "the event $pattern");
+	    30, "the event $pattern") || diag($t->ctl_text('events'));
 }
 
 sub has_ended
@@ -65,8 +65,10 @@ subtest 'an ordinary role locks every catalog' => sub {
 	is($_->answer('SELECT 1'), 1, "clients get in on $_->{name}")
 	    for map { $t->node($_) } qw(n1 n2 n3);
 	Tenant::start($t, $n1, 'app', Tenant::LOCK_SHARED);
-	like($t->wait_finding('catalog_locked')->{text}, qr/again and again.*"[^"]*tenant app /,
-	    'status names a role that does it again');
+	ok($t->wait_status(sub {
+		return grep { $_->{text} =~ /again and again.*"[^"]*tenant app / }
+		    FailoverdTest::findings_of($_[0], 'catalog_locked');
+	}, 60, 'the finding'), 'status names a role that does it again');
 	is(($t->ctl(qw(agent-restart n1)))[0], 0, 'a new agent forgets that');
 	$t->wait_healthy;
 };

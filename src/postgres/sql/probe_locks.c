@@ -22,8 +22,6 @@
 #define LASTING_MS 5000
 #define BLIND_MS   1000
 #define ALERT_MS   60000
-/* Sessions were terminated without knowing which of them had the lock. */
-#define ANY_PID (-1)
 
 void
 locks_alert(struct locks *locks, monotime_t now)
@@ -71,8 +69,7 @@ end_sessions(struct locks *locks, pid_t postmaster, char *pids, monotime_t now)
 			ended = pid;
 	}
 	/* A session that is slow to exit has not locked the catalog again. */
-	if (ended != 0 && ended != locks->ended_pid &&
-	    locks->ended_pid != ANY_PID)
+	if (ended != 0 && ended != locks->ended_pid)
 		tell(locks, PATH_FORMAT("the session \"%s\"", who), now);
 	locks->ended_pid = ended;
 }
@@ -152,7 +149,6 @@ locks_note_probe(struct locks *locks, pid_t postmaster, enum lock_wait wait,
 	    knows_roles ? database : NULL, locks->roles);
 	if (count <= 0)
 		return;
-	locks->ended_pid = ANY_PID;
 	tell(locks,
 	    PATH_FORMAT("all %d sessions with a transaction%s%s", count,
 		knows_roles && database[0] != '\0' ? " in database " : "",
