@@ -19,9 +19,10 @@ start_session(void)
 {
 	const pid_t pid = fork();
 
-	while (pid == 0)
+	if (pid != 0)
+		return pid;
+	for (;;)
 		pause();
-	return pid;
 }
 
 static void
