@@ -26,13 +26,16 @@ start_session(void)
 }
 
 static void
-probe_finds(pid_t holder, int64_t at_ms)
+probe_finds(pid_t holder, pid_t waiter, int64_t at_ms)
 {
 	PGresAttDesc columns[3] = { 0 };
 	PGresult *result = PQmakeEmptyPGresult(NULL, PGRES_TUPLES_OK);
-	char pids[16];
+	char pids[32];
 
-	snprintf(pids, sizeof(pids), "%d", (int)holder);
+	if (waiter == 0)
+		snprintf(pids, sizeof(pids), "%d", (int)holder);
+	else
+		snprintf(pids, sizeof(pids), "%d %d", (int)holder, (int)waiter);
 	PQsetResultAttrs(result, 3, columns);
 	for (int i = 0; i < 3; i++)
 		PQsetvalue(result, 0, i, pids, i == 0 ? (int)strlen(pids) : 0);
@@ -50,12 +53,24 @@ main(void)
 		sessions[i] = start_session();
 	if (!ok(sessions[0] > 0 && sessions[1] > 0, "two sessions run"))
 		return done_testing();
-	probe_finds(sessions[0], 1000);
+	probe_finds(sessions[0], 0, 1000);
 	ok(strstr(locks.event, "terminating") != NULL, "the first is an event");
-	probe_finds(sessions[0], 1200);
+	probe_finds(sessions[0], 0, 1200);
 	ok(locks.holder[0] == '\0', "it is no finding while it exits");
-	probe_finds(sessions[1], 1400);
+	probe_finds(sessions[1], 0, 1400);
 	ok(strstr(locks.holder, "again and again") != NULL, "the second is");
+
+	locks_forget(&locks);
+	probe_finds(sessions[0], sessions[1], 2000);
+	probe_finds(sessions[1], 0, 2200);
+	ok(locks.holder[0] == '\0', "two sessions may exit one after another");
+
+	locks_forget(&locks);
+	probe_finds(sessions[0], 0, 3000);
+	probe_finds(sessions[0], sessions[1], 3200);
+	ok(strstr(locks.holder, "again and again") != NULL,
+	    "a session that is slow to exit does not hide a new one");
+	locks_forget(&locks);
 	for (int i = 0; i < 2; i++) {
 		kill(sessions[i], SIGKILL);
 		waitpid(sessions[i], NULL, 0);

@@ -55,23 +55,34 @@ tell(struct locks *locks, const char *whom, monotime_t now)
 	    "ended a lock on a system catalog by terminating %s", whom);
 }
 
+static bool
+is_listed(char *pids, pid_t wanted)
+{
+	pid_t pid;
+
+	while (pids != NULL && (pid = (pid_t)strtol(pids, &pids, 10)) > 0)
+		if (pid == wanted)
+			return true;
+	return false;
+}
+
+/* A session that is slow to exit has not locked the catalog again. */
 static void
 end_sessions(struct locks *locks, pid_t postmaster, char *pids, monotime_t now)
 {
 	char who[TEXT_MAX_LEN + 1] = "";
-	pid_t pid, ended = 0;
+	bool is_news = false;
+	pid_t pid;
 
 	while ((pid = (pid_t)strtol(pids, &pids, 10)) > 0) {
-		if (ended == 0)
+		if (!is_news)
 			postgres_describe_backend(pid, who, sizeof(who));
 		if (procfs_signal_child(pid, postmaster, SIGTERM) == 0 &&
-		    ended == 0)
-			ended = pid;
+		    !is_listed(locks->ended_pids, pid))
+			is_news = true;
 	}
-	/* A session that is slow to exit has not locked the catalog again. */
-	if (ended != 0 && ended != locks->ended_pid)
+	if (is_news)
 		tell(locks, PATH_FORMAT("the session \"%s\"", who), now);
-	locks->ended_pid = ended;
 }
 
 static void
@@ -108,8 +119,9 @@ locks_take(struct locks *locks, pid_t postmaster, const PGresult *result,
 	if (pids[0] != '\0') {
 		locks_alert(locks, now);
 		end_sessions(locks, postmaster, pids, now);
-	} else
-		locks->ended_pid = 0;
+	}
+	free(locks->ended_pids);
+	locks->ended_pids = strdup(pids);
 	if (other[0] == '\0' && prepared[0] == '\0')
 		locks->held_since = monotime_never();
 	else if (monotime_is_never(locks->held_since))
@@ -167,5 +179,6 @@ void
 locks_forget(struct locks *locks)
 {
 	free(locks->roles);
+	free(locks->ended_pids);
 	memset(locks, 0, sizeof(*locks));
 }

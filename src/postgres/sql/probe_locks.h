@@ -64,9 +64,8 @@ struct locks { /* All zero: nothing is known. */
 	monotime_t alert_until;
 	monotime_t held_since, failing_since, locked_out_since, ended_at,
 	    told_at;
-	pid_t
-	    ended_pid; /* terminated since the last probe without a lock, or 0 */
-	bool is_blind; /* LOCKS_SQL itself has waited for a lock in vain. */
+	char *ended_pids; /* the first column of the last LOCKS_SQL, or NULL */
+	bool is_blind;	  /* LOCKS_SQL itself has waited for a lock in vain. */
 	bool is_locked_out;
 	char *roles;		       /* from LOCKS_SQL_KEEP_ROLES, or NULL */
 	char holder[TEXT_MAX_LEN + 1]; /* for struct report_logins */
