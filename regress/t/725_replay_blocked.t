@@ -114,8 +114,12 @@ fail_over($before, 'a failover with both standbys paused');
 write_alone('ALTER FUNCTION pg_terminate_backend RENAME TO really_terminate',
     q{CREATE FUNCTION pg_catalog.pg_terminate_backend(int) RETURNS bool
     LANGUAGE sql AS 'SELECT false'});
-block('snapshot', $t->standbys($before = $t->wait_settled));
+block('snapshot', @standbys = $t->standbys($before = $t->wait_settled));
+my $started = 'SELECT pg_postmaster_start_time()';
+my @started = map { $_->answer($started) } @standbys;
 fail_over($before, 'a failover although SQL does not end the readers');
+is_deeply([ map { $_->answer($started) } @standbys ], \@started,
+    '... without a restart of the standbys');
 write_alone('DROP FUNCTION pg_terminate_backend(int)',
     'ALTER FUNCTION really_terminate RENAME TO pg_terminate_backend');
 commits('the function is back');
