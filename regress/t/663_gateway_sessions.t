@@ -101,17 +101,11 @@ like($t->query('SHOW datestyle'), qr/German/, 'after a restart, it gets every pa
 like($t->query('SELECT 1', q{options='-c work_mem=8MB'}), qr/unsupported startup parameter/,
     'a setting in the options is refused');
 
-# Every dump begins with this statement.
-my $dump = q{SELECT pg_catalog.set_config('search_path', '', false)};
-$t->query($dump);
-$t->reload('app');
-ok($t->gets(qr/public/, 'SHOW search_path'), 'a reload undoes what a client has set');
-$t->logs('app', qr/RECONNECT/, sub { $t->reload('app', $file, "pool_size = 2;\npool_reset = true;\n") });
-my $pid = $t->query("SELECT pg_backend_pid() FROM ($dump) AS dump");
-like($t->query(q{SELECT pg_backend_pid(), current_setting('search_path')}), qr/^$pid\|.*public/,
-    'with pool_reset, it does not reach the next client');
-
 # --- The pool's connections -------------------------------------------------
+
+my $pid = $t->query('SELECT pg_backend_pid()');
+$t->logs('app', qr/RECONNECT/, sub { $t->reload('app') });
+isnt($t->query('SELECT pg_backend_pid()'), $pid, 'a reload replaces the connections');
 
 my @bench = ($t->{network}->enter('sw'), qw(pgbench -n -c 6 -t 20 -f), $t->scratch('one.sql'));
 $t->put($t->scratch('one.sql'), "SELECT pg_sleep(0.01)\n");

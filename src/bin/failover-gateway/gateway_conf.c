@@ -352,9 +352,10 @@ find_secret_file(const struct gateway_conf *conf, const char *path)
 int
 gateway_conf_load(struct gateway_conf *conf, const char *path, char *errmsg)
 {
-	*conf = (struct gateway_conf){
-		.listen = "127.0.0.1:5432", .pool_size = 20, .max_clients = 4000
-	};
+	*conf = (struct gateway_conf){ .listen = "127.0.0.1:5432",
+		.pool_reset = true,
+		.pool_size = 20,
+		.max_clients = 4000 };
 	(void)gethostname(conf->name, sizeof(conf->name) - 1);
 	conf->name[strspn(conf->name, GATEWAY_NAME_CHARACTERS)] = '\0';
 	if (set_key(conf, "STATE_DIRECTORY", "state_dir",

@@ -147,6 +147,13 @@ total(const char *column, const char *role)
 	return sum;
 }
 
+/* Counts the servers that run a client's transaction, or the reset after it. */
+static long
+count_busy_servers(const char *role)
+{
+	return total("sv_active", role) + total("sv_tested", role);
+}
+
 static int
 read_version(const struct gateway *g, char *errmsg)
 {
@@ -236,6 +243,30 @@ add_tls(struct text_buffer *out, const struct gateway *g, const json_t *given)
 		    STATE_PATH(g, "gateway.pem"));
 }
 
+/*
+ * The reset does the work of DISCARD ALL, which cannot share a query with another
+ * statement.  PgBouncer ignores an error in it, such as from the client's
+ * statement_timeout, so exit_on_error ends the session instead.
+ *
+ * PgBouncer 1.21 alone would not prepare the drivers' statements again after
+ * DEALLOCATE ALL.  There, a session that has run PREPARE ends.
+ */
+static void
+add_reset(struct text_buffer *out, const struct gateway_conf *conf)
+{
+	text_add(out,
+	    "server_reset_query_always = %d\n"
+	    "server_reset_query = SET exit_on_error = on; CLOSE ALL; "
+	    "RESET ROLE; UNLISTEN *; DISCARD TEMP; DISCARD SEQUENCES; %s; "
+	    "SELECT pg_catalog.pg_advisory_unlock_all(); RESET ALL\n",
+	    conf->pool_reset,
+	    pool.version / 100 != 121 ?
+		"DEALLOCATE ALL" :
+		"SELECT pg_catalog.pg_terminate_backend("
+		"pg_catalog.pg_backend_pid()) "
+		"FROM pg_catalog.pg_prepared_statement() WHERE from_sql");
+}
+
 /* last_lines override the others. */
 static int
 write_ini(const struct gateway *g, const json_t *given, const char *last_lines,
@@ -269,20 +300,18 @@ write_ini(const struct gateway *g, const json_t *given, const char *last_lines,
 	    "log_disconnections = 0\n"
 	    "log_stats = 0\n"
 	    "so_reuseport = %d\n"
-	    "tcp_keepidle = 60\n"
-	    "server_reset_query = RESET ALL; RESET ROLE\n"
-	    "server_reset_query_always = %d\n",
+	    "tcp_keepidle = 60\n",
 	    SERVER_ONLY_ADDRESS, conf->direct_port, conf->pool_host, conf->port,
 	    conf->state_dir, STATE_PATH(g, POOL_HBA_FILE),
 	    STATE_PATH(g, POOL_USERS_FILE), conf->pool_size, conf->pool_size,
-	    conf->all_clients, HELD_LOGIN_S, conf->is_wildcard,
-	    conf->pool_reset);
+	    conf->all_clients, HELD_LOGIN_S, conf->is_wildcard);
 	text_add(&out,
 	    "query_wait_timeout = %lld\n"
 	    "client_login_timeout = %lld\n",
 	    pool.wait_s, pool.wait_s);
 	if (pool.version >= 12100)
 		text_add(&out, "max_prepared_statements = 200\n");
+	add_reset(&out, conf);
 	add_tls(&out, g, given);
 	text_add(&out, "%s", last_lines);
 	text = text_finish(&out, NULL);
@@ -340,7 +369,7 @@ is_stalled(void)
 		if (strtol(pgbouncer_cell(row, "maxwait"), NULL, 10) <
 		    STALL_S - 2)
 			continue;
-		if (total("sv_active", role) > 0)
+		if (count_busy_servers(role) > 0)
 			return false;
 		found = true;
 	}
@@ -437,7 +466,7 @@ is_serving(struct gateway *g, char *errmsg)
 		return false;
 	}
 	logs_in = total("sv_login", NULL) > 0;
-	servers = total("sv_active", NULL) + total("sv_idle", NULL) +
+	servers = count_busy_servers(NULL) + total("sv_idle", NULL) +
 	    total("sv_used", NULL);
 	pool.condition = servers > 0 ? POOL_WITH_SERVERS : POOL_WITHOUT_SERVERS;
 	/* Somebody else has paused a PgBouncer that does nothing for its clients. */
