@@ -37,12 +37,6 @@ json_t *drift_settings(int row_count, const char *const *rows);
  * "other" would have to change to match the node "model".
  */
 void drift_compare_settings(json_t *model, json_t *other, json_t *differences);
-/*
- * Returns a setting's value for display, or "[secret]" if it may contain a
- * password.
- */
-const char *drift_shown_value(const char *name, const char *value);
-
 /* ---- drift.c ---- */
 
 /*

@@ -22,6 +22,8 @@ struct secrets;
  * could not be read, so nobody knows what is to be left out.
  */
 struct secrets *secrets_learn(const struct conf *conf, char *errmsg);
+/* Adds the unknown words of a command, which a stored log or event may have. */
+void	secrets_learn_command(struct secrets *secrets, const char *command);
 void	secrets_free(struct secrets *secrets);
 
 /*
@@ -35,7 +37,7 @@ char	*secrets_hide(const struct secrets *secrets, const char *text,
 const char *support_file(unsigned number);
 
 /*
- * The end of that file, to be freed, at most max bytes and a NUL.  NULL with
+ * What may be shown of the last max bytes of that file, to be freed.  NULL with
  * errno, also for a name that is not on the list.
  */
 char	*support_read(const struct conf *conf, const char *name, size_t max,

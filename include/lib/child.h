@@ -53,6 +53,8 @@ struct child_spec {
 	uint32_t timeout_ms;		/* 0 = none */
 	size_t output_max;		/* bytes handed to `line`, the rest is
 					 * read and dropped; 0 = 1 MiB */
+	const char *users_command;	/* for harmless_output() on each line,
+					 * or NULL; copied */
 	child_line_fn *line;		/* may be NULL */
 	child_done_fn *done;
 	void *arg;

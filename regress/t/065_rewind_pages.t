@@ -129,9 +129,11 @@ subtest 'WAL that only the archive has' => sub {
 	$t->fork_timelines($old, $new);
 	remove_old_wal("$t->{home}/archive");
 	open my $file, '>', $conf or die "$conf: $!\n";
-	print $file "restore_command = 'cp $t->{home}/archive/%f %p'\n";
+	print $file "restore_command = 'cp $t->{home}/archive/%f %p && echo %f Hush1'\n";
 	close $file or die "$conf: $!\n";
-	unlike(rewind(conf => $conf), qr/all files are compared/, 'is restored');
+	my $said = rewind(conf => $conf);
+	unlike($said, qr/all files are compared/, 'is restored');
+	like($said, qr/^\w{24} \*\*\*$/m, "... and the command's output comes without its secrets");
 };
 
 subtest 'WAL that nobody has' => sub {

@@ -152,22 +152,17 @@ my %secrets = map { my $state = $t->node($_)->state_dir; $_ => [
     grep { length >= 8 && !/^-----/ } map { split /\n/, slurp($_) }
     grep { !/\.pub$|\.crt$/ } glob "$state/secrets/* $state/tls/*" ] } @names;
 cmp_ok(scalar @{$secrets{$_}}, '>=', 3, "there are secrets on $_") for @names;
-# As if they had got into the configuration after all.
-my %clean = map { $_ => slurp($t->node($_)->conf) } @names;
+# As if they had got into a log after all.
+my %log = map { $_ => $t->node($_)->state_dir . '/failoverd.log' } @names;
 for my $node (@names) {
-	open $file, '>>', $t->node($node)->conf or die "$node: $!\n";
-	print $file "# somebody wrote $_ here\n" for @{$secrets{$node}};
+	open $file, '>>', $log{$node} or die "$node: $!\n";
+	print $file "somebody wrote $_ here\n" for @{$secrets{$node}};
 	close $file;
 }
 my $silent = (grep { $_ ne $second && $_ ne $before->{primary} } @names)[0];
 my $bundle = $t->scratch('bundle.tar');
 ($exit, $out, $err) = $t->node($second)->ctl('support-bundle', '-o', $bundle);
 is($exit, 0, 'support-bundle') or diag($err);
-for my $node (@names) {
-	open $file, '>', $t->node($node)->conf or die "$node: $!\n";
-	print $file $clean{$node};
-	close $file;
-}
 like($out, qr/^(\d+) secrets were removed/m, 'it says what it took out');
 is($err, '', 'no node is missing');
 my $all = slurp($bundle);

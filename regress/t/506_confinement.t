@@ -190,6 +190,12 @@ like($n1->root_ok('failoverctl support-bundle -o a.tar >&2 && tar -xOf a.tar'),
     "root's support bundle has no file of root");
 like($n1->root_ok('tar -tf a.tar; stat -c %U a.tar'), qr/owned\.conf.*journal\.log.*^root$/ms,
     '... but those of the agent, and belongs to root');
+$n1->postgres_ok(q{psql -qc "ALTER SYSTEM SET log_destination = syslog" -c "SELECT pg_reload_conf()"});
+soon(sub { $n1->postgres('psql -c unspeakable'); $n1->root_ok('journalctl -u failoverd') =~ /unspeakable/ },
+    "with log_destination = syslog, the unit's journal has statements");
+like($n1->root_ok('failoverctl support-bundle -o b.tar >&2 && tar -xOf b.tar --wildcards "*/journal.log"'),
+    qr/\A(?!.*unspeakable).* failoverd\[/s, "... but a bundle has only the agent's lines");
+$n1->postgres_ok(q{psql -qc "ALTER SYSTEM RESET log_destination" -c "SELECT pg_reload_conf()"});
 
 # Root has linked a directory to a place that postgres controls.
 $n1->root_ok('ln -s /var/lib/postgresql/run /run/failoverd-hr');

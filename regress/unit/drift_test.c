@@ -102,10 +102,5 @@ main(void)
 	is_int(rules_differ("local a x reject\n" A, A),
 	    RULES_STANDBY_ADMITS_MORE, "a rejection added");
 	is_int(rules_differ(A B, B A), RULES_OTHER, "another order");
-
-	is_text(drift_shown_value("password_encryption", "md5"), "md5",
-	    "public");
-	is_text(drift_shown_value("a.url", "https://u:p@h"), "[secret]",
-	    "secret");
 	return done_testing();
 }

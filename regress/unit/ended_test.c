@@ -165,6 +165,23 @@ test_port(void)
 }
 
 static void
+test_secrets(void)
+{
+	struct postgres_stall stall = { .log_from = 0 };
+
+	snprintf(pg.config_file, sizeof(pg.config_file), "%s", at("conf"));
+	put(pg.config_file, "w", "ssl_passphrase_command = 'say hunter2'\n");
+	put(pg.owned_file, "w", "restore_command = '/opt/get -k hush1 %f'\n");
+	put(pg.log_file, "w", "FATAL:  command \"say hunter2\" failed\n");
+	(void)judge(0);
+	is_text(words, "command \"***\" failed", "a command is not quoted");
+	put(pg.log_file, "w", "FATAL: the key hush1 has expired\n");
+	postgres_examine_stall(&pg, getpid(), &stall);
+	is_text(stall.error, "the key *** has expired",
+	    "nor is what one prints of its arguments");
+}
+
+static void
 test_socket_lock(void)
 {
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
@@ -195,6 +212,7 @@ main(void)
 	test_host();
 	test_places();
 	test_port();
+	test_secrets();
 	test_socket_lock();
 	snprintf(command, sizeof(command), "rm -rf %s", scratch);
 	ok(system(command) == 0, "nothing is left");

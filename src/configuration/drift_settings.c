@@ -80,21 +80,6 @@ is_compared(const char *name)
 	    (!postgres_is_owned_setting(name) || matches(name, of_user));
 }
 
-const char *
-drift_shown_value(const char *name, const char *value)
-{
-	static const char *const names[] = { "*.*pass", "*.*passw*", "*.*pwd*",
-		"*.*secret*", "*.*token*", "*.*key", "*.*salt",
-		"*.*credential*", "*passphrase", "*passphrase_command", NULL };
-	static const char *const values[] = { "*passw*=*", "*pwd*=*",
-		"*secret*=*", "*token*=*", "*key*=*", "*://*:*@*", NULL };
-
-	return value[0] != '\0' &&
-		(matches(name, names) || matches(value, values)) ?
-	    "[secret]" :
-	    value;
-}
-
 /* ---- normalizing values ---- */
 
 static void

@@ -3,7 +3,8 @@
  *
  * Owns the list of files and what counts as a secret.  No file that holds
  * one is on the list, nor the log of PostgreSQL, which may show what users
- * have written; and whatever is gets searched all the same.
+ * have written.  Of files that can hold the user's own text, only what is
+ * known to be harmless is taken.  Everything is then searched all the same.
  */
 #include "host/support.h"
 
@@ -14,14 +15,18 @@
 #include <string.h>
 #include <strings.h>
 
+#include "core/shorten.h"
+#include "core/texts.h"
+#include "host/postgres_setting.h"
 #include "lib/child_process.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
+#include "lib/harmless.h"
 #include "lib/secret.h"
+#include "lib/text_buffer.h"
 
 #define SECRETS_MAX	1024
 #define SECRET_FILE_MAX	65536
-#define INSTEAD		"[secret]"
 
 struct secrets {
 	size_t count;
@@ -104,6 +109,30 @@ learn_directory(struct secrets *secrets, const struct conf *conf,
 	return walk.result;
 }
 
+void
+secrets_learn_command(struct secrets *secrets, const char *command)
+{
+	char *words = harmless_unknown_words(command), *rest = words, *word;
+
+	/* Files and JSON spell quotes and backslashes in ways of their own. */
+	while ((word = strsep(&rest, " '\"\\")) != NULL)
+		(void)learn_word(secrets, word, strlen(word));
+	free(words);
+}
+
+/* The agent may be down, and unable to name the cluster's commands. */
+static void
+learn_commands(struct secrets *secrets, const struct conf *conf)
+{
+	char *text = child_read_log(PATH_JOIN(conf->state_dir, "owned.conf"), 0,
+	    SECRET_FILE_MAX);
+
+	CONFIG_EACH_LINE(line, text)
+		if (strstr(line.name, "_command") != NULL)
+			secrets_learn_command(secrets, line.value);
+	free(text);
+}
+
 struct secrets *
 secrets_learn(const struct conf *conf, char *errmsg)
 {
@@ -116,6 +145,7 @@ secrets_learn(const struct conf *conf, char *errmsg)
 	}
 	if (conf_join_secret(conf, join_secret, ignored) == 0)
 		(void)learn_word(secrets, join_secret, strlen(join_secret));
+	learn_commands(secrets, conf);
 	if (learn_directory(secrets, conf, "secrets", errmsg) == 0 &&
 	    learn_directory(secrets, conf, "tls", errmsg) == 0 &&
 	    (conf->passfile[0] == '\0' || learn_file(secrets, conf->passfile,
@@ -195,7 +225,7 @@ secrets_hide(const struct secrets *secrets, const char *text, size_t len,
 			fputc(text[at++], memory);
 			continue;
 		}
-		fputs(INSTEAD, memory);
+		fputs(HARMLESS_HIDDEN, memory);
 		at += secret;
 		++*found;
 	}
@@ -208,21 +238,81 @@ secrets_hide(const struct secrets *secrets, const char *text, size_t len,
 
 /* ---- the files ---- */
 
+/* The file itself is left out, because a comment may hold anything. */
+static char *
+print_conf(const struct conf *conf)
+{
+	struct conf copy = *conf;
+	const struct {
+		char *text;
+		size_t size;
+	} values[] = {
+		{ copy.pgbouncer_admin, sizeof(copy.pgbouncer_admin) },
+		{ copy.pgbouncer_databases, sizeof(copy.pgbouncer_databases) },
+		{ copy.backup_repository, sizeof(copy.backup_repository) },
+		{ copy.backup_options, sizeof(copy.backup_options) },
+	};
+	char shown[HARMLESS_SIZE], *text = NULL;
+	size_t len;
+	FILE *memory = open_memstream(&text, &len);
+
+	if (memory == NULL)
+		return NULL;
+	for (size_t i = 0; i < COUNT_OF(values); i++)
+		shorten_copy(values[i].text, values[i].size,
+		    harmless_command(values[i].text, shown));
+	conf_print(&copy, memory);
+	(void)fclose(memory);
+	return text;
+}
+
+static char *
+print_settings(const char *text)
+{
+	struct text_buffer out = { 0 };
+	char shown[HARMLESS_SIZE];
+
+	CONFIG_EACH_LINE(line, text)
+		if (line.name[0] != '\0')
+			postgres_put_setting(&out, line.name,
+			    harmless_setting(line.name, line.value, shown));
+	return text_finish(&out, NULL);
+}
+
+/* What a network file system mounts may be a URL with a password. */
+static char *
+print_mounts(const char *text)
+{
+	struct text_buffer out = { 0 };
+
+	while (*text != '\0') {
+		const int source = (int)strcspn(text, " \n");
+		const int rest = (int)strcspn(text + source, "\n");
+		const bool is_device = text_starts(text, "/dev/");
+
+		text_add(&out, "%.*s%.*s\n", is_device ? source : 1,
+		    is_device ? text : "-", rest, text + source);
+		text += source + rest + (text[source + rest] != '\0');
+	}
+	return text_finish(&out, NULL);
+}
+
 static const struct {
 	const char *name;
 	const char *path;	/* "" = the configuration; no "/": below
 				 * state_dir */
+	char *(*print)(const char *text);	/* NULL = as it is */
 } files[] = {
-	{ "failoverd.conf", "" },
-	{ "owned.conf", "owned.conf" },
-	{ "failoverd.log", "failoverd.log" },	/* without systemd */
-	{ "kill_time", "kill_time" },
-	{ "wal_position", "wal_position" },
-	{ "os-release.txt", "/etc/os-release" },
-	{ "kernel.txt", "/proc/version" },
-	{ "loadavg.txt", "/proc/loadavg" },
-	{ "meminfo.txt", "/proc/meminfo" },
-	{ "mounts.txt", "/proc/self/mounts" },
+	{ "failoverd.conf", "", NULL },
+	{ "owned.conf", "owned.conf", print_settings },
+	{ "failoverd.log", "failoverd.log", NULL },	/* without systemd */
+	{ "kill_time", "kill_time", NULL },
+	{ "wal_position", "wal_position", NULL },
+	{ "os-release.txt", "/etc/os-release", NULL },
+	{ "kernel.txt", "/proc/version", NULL },
+	{ "loadavg.txt", "/proc/loadavg", NULL },
+	{ "meminfo.txt", "/proc/meminfo", NULL },
+	{ "mounts.txt", "/proc/self/mounts", print_mounts },
 };
 #define FILE_COUNT (sizeof(files) / sizeof(files[0]))
 
@@ -232,24 +322,11 @@ support_file(unsigned number)
 	return number < FILE_COUNT ? files[number].name : NULL;
 }
 
-/* The file alone may not tell how such a node is configured. */
-static char *
-print_conf(const struct conf *conf, size_t *len)
-{
-	char *text = NULL;
-	FILE *memory = open_memstream(&text, len);
-
-	if (memory != NULL) {
-		conf_print(conf, memory);
-		(void)fclose(memory);
-	}
-	return text;
-}
-
 char *
 support_read(const struct conf *conf, const char *name, size_t max,
     size_t *len)
 {
+	char *text;
 	size_t i;
 
 	*len = 0;
@@ -260,10 +337,18 @@ support_read(const struct conf *conf, const char *name, size_t max,
 		errno = EINVAL;
 		return NULL;
 	}
-	if (files[i].path[0] == '/')
-		return read_end(files[i].path, max, len);
 	if (files[i].path[0] == '\0')
-		return conf_takes_defaults(conf) ? print_conf(conf, len) :
-		    read_end(conf->file, max, len);
-	return read_end(PATH_JOIN(conf->state_dir, files[i].path), max, len);
+		text = print_conf(conf);
+	else
+		text = child_read_log(files[i].path[0] == '/' ? files[i].path :
+		    PATH_JOIN(conf->state_dir, files[i].path), 0, max);
+	if (text != NULL && files[i].print != NULL) {
+		char *whole = text;
+
+		text = files[i].print(whole);
+		free(whole);
+	}
+	if (text != NULL)
+		*len = strlen(text);
+	return text;
 }

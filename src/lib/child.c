@@ -24,6 +24,7 @@
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/harmless.h"
 #include "lib/reason.h"
 
 #define OUTPUT_MAX_DEFAULT	(1024 * 1024)
@@ -56,6 +57,7 @@ struct child {
 	unsigned handles;	/* not closed yet */
 	char name[65];
 	struct child_spec spec;	/* its argv, env and text are no longer valid */
+	char users_command[SETTING_LINE_MAX + 1];
 	size_t output_left;
 	struct child_result result;
 };
@@ -127,6 +129,8 @@ static void
 line_end(struct child *child, struct stream *stream)
 {
 	stream->line[stream->len] = '\0';
+	if (child->users_command[0] != '\0')
+		harmless_output(stream->line, child->users_command);
 	if (stream->len > 0)
 		shorten_copy(stream->last, sizeof(stream->last), stream->line);
 	stream->len = 0;
@@ -318,6 +322,9 @@ start(uv_loop_t *loop, const struct child_spec *spec, bool dies_with_caller,
 	}
 	shorten_copy(child->name, sizeof(child->name), basename(program));
 	child->spec = *spec;
+	if (spec->users_command != NULL)
+		shorten_copy(child->users_command, sizeof(child->users_command),
+		    spec->users_command);
 	child->output_left = spec->output_max != 0 ? spec->output_max :
 	    OUTPUT_MAX_DEFAULT;
 	uv_timer_init(loop, &child->timer);

@@ -14,6 +14,7 @@
 #include "lib/child.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
+#include "lib/harmless.h"
 #include "lib/log.h"
 #include "postgres/private_server.h"
 
@@ -64,7 +65,10 @@ fetch(const struct postgres *pg, const struct conf *conf,
 	result = child_run(child.words.argv, child.env.argv, child.request,
 	    (uint32_t)settings->clone_command_timeout_ms, NULL, 0, error);
 	free(child.request);
-	return result == 0 ? 0 : fail(errmsg, "clone_command: %s", error);
+	if (result == 0)
+		return 0;
+	harmless_output(error, settings->clone_command);
+	return fail(errmsg, "clone_command: %s", error);
 }
 
 /* recovery.signal, and nothing of what the backup tool wrote. */

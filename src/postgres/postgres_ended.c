@@ -22,6 +22,7 @@
 #include "host/postgres_value.h"
 #include "lib/child_process.h"
 #include "lib/fail.h"
+#include "lib/harmless.h"
 #include "lib/marker.h"
 #include "lib/reason.h"
 #include "postgres/tablespaces.h"
@@ -51,6 +52,23 @@ postgres_note_start(const struct postgres *pg, int64_t *log_from,
 }
 
 /* ---- its last words ---- */
+
+/* The log has what the user's commands print, and some errors quote them. */
+static void
+hide_commands(const struct postgres *pg, char *text)
+{
+	static const char *const names[] = { "archive_command",
+		"restore_command", "archive_cleanup_command",
+		"recovery_end_command", "ssl_passphrase_command" };
+	char command[POSTGRES_VALUE_MAX];
+
+	for (size_t i = 0; text[0] != '\0' && i < COUNT_OF(names); i++)
+		if (postgres_find_setting(pg->owned_file, names[i], NULL,
+			command, sizeof(command)) ||
+		    postgres_user_value(pg, names[i], "", command,
+			sizeof(command)))
+			harmless_output(text, command);
+}
 
 static void
 read_log(const char *path, int64_t from, struct postgres_last_error *words)
@@ -104,6 +122,7 @@ postgres_archiver_reason(const struct postgres *pg, char *text, size_t size)
 	/* The rest of a line that was cut would look like a program's output. */
 	reason_of_archiver(log != NULL && strlen(log) >= ARCHIVER_TAIL - 1 ?
 	    strchr(log, '\n') : log, text, size);
+	hide_commands(pg, text);
 	free(log);
 }
 
@@ -139,6 +158,7 @@ postgres_examine_stall(const struct postgres *pg, pid_t postmaster,
 	postgres_find_last_error(log, &last);
 	stall->log_from = stat(path, &st) == 0 ? (int64_t)st.st_size : 0;
 	stall->is_refused = reason_may_pass(last.text);
+	hide_commands(pg, last.text);
 	memcpy(stall->error, last.text, sizeof(stall->error));
 	if (last.text[0] == '\0')
 		find_unreadable_wal(log, stall->error, sizeof(stall->error));
@@ -230,12 +250,14 @@ int
 postgres_judge_end(const struct postgres *pg, int64_t log_from, bool *data,
     char *words, size_t size, char *errmsg)
 {
-	struct postgres_last_error last;
+	struct postgres_last_error last, shown;
 
 	*data = false;
 	read_words(pg, log_from, &last);
-	shorten_copy(words, size, last.text);
-	if (check_places(pg, errmsg) != 0 || check_port(pg, last.text, errmsg) != 0 ||
+	shown = last;
+	hide_commands(pg, shown.text);
+	shorten_copy(words, size, shown.text);
+	if (check_places(pg, errmsg) != 0 || check_port(pg, shown.text, errmsg) != 0 ||
 	    check_missing(pg, &last, errmsg) != 0)
 		return -1;
 	*data = access(PATH_JOIN(pg->data_dir, OPTIONS_FILE), F_OK) == 0 &&

@@ -7,7 +7,9 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,11 +17,35 @@
 #include "lib/child_process.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/harmless.h"
 
 /* This directory is relative to the data directory. */
 #define RESTORED STAGE_NAME "/restored"
 
 /* ---- finding a segment ---- */
+
+/* The agent logs what this program prints, so the command's secrets are left out. */
+static int
+run_shell(const char *command, const char *directory)
+{
+	const char *const argv[] = { "/bin/sh", "-c", command, NULL };
+	const int fd = memfd_create("output", MFD_CLOEXEC);
+	const struct child_process shell = { .argv = argv,
+		.directory = directory,
+		.fds = { -1, fd, fd },
+		.dies_with_caller = true };
+	char ignored[ERRMSG_MAX];
+	const int status = child_wait(child_spawn(&shell, ignored));
+	char *output = child_read_output(fd, 0, SIZE_MAX);
+
+	if (output != NULL) {
+		harmless_output(output, command);
+		fputs(output, stderr);
+	}
+	free(output);
+	(void)close(fd);
+	return status;
+}
 
 static void
 run_restore_command(const struct rewind *rewind, const char *name)
@@ -27,11 +53,6 @@ run_restore_command(const struct rewind *rewind, const char *name)
 	char relative[PATH_BUFFER_SIZE],
 	    command[2 * sizeof(rewind->restore_command)];
 	char ignored[ERRMSG_MAX];
-	const char *const argv[] = { "/bin/sh", "-c", command, NULL };
-	const struct child_process shell = { .argv = argv,
-		.directory = rewind->copy->data_dir,
-		.fds = { -1, STDOUT_FILENO, STDERR_FILENO },
-		.dies_with_caller = true };
 
 	path_format(relative, RESTORED "/%s", name);
 	if ((mkdir(PATH_JOIN(rewind->copy->data_dir, RESTORED), 0700) != 0 &&
@@ -41,7 +62,7 @@ run_restore_command(const struct rewind *rewind, const char *name)
 	    !archive_fill_in(rewind->restore_command, relative, name, command,
 		sizeof(command)))
 		return;
-	if (child_wait(child_spawn(&shell, ignored)) != 0)
+	if (run_shell(command, rewind->copy->data_dir) != 0)
 		(void)unlink(PATH_JOIN(rewind->copy->data_dir, relative));
 }
 

@@ -25,6 +25,7 @@
 #include "lib/child_process.h"
 #include "lib/conf.h"
 #include "lib/file.h"
+#include "lib/harmless.h"
 #include "lib/json_text.h"
 
 #define COMMAND_MAX    65536
@@ -38,7 +39,7 @@ struct outcome {
 	struct pgbackrest_messages messages;
 };
 
-/* Runs the command, and passes its output on. */
+/* Runs the command, and passes its output on without the secrets of the command. */
 static struct outcome
 run(const char *command)
 {
@@ -55,12 +56,17 @@ run(const char *command)
 		complain("could not run archive_command: %s", reason);
 		outcome.status = STATUS_NOT_RUN;
 	} else {
-		fputs(output[0], stdout);
-		(void)fflush(stdout);
-		fputs(output[1], stderr);
 		pgbackrest_read_log(output[1], &outcome.messages);
 		pgbackrest_read_log(output[0], &outcome.messages);
 		outcome.is_silent = output[1][0] == '\0';
+		harmless_output(output[0], command);
+		harmless_output(output[1], command);
+		harmless_output(outcome.messages.warning, command);
+		if (outcome.status != 0)
+			harmless_output(reason, command);
+		fputs(output[0], stdout);
+		(void)fflush(stdout);
+		fputs(output[1], stderr);
 	}
 	shorten_copy(outcome.reason, sizeof(outcome.reason),
 	    outcome.messages.dropped ? outcome.messages.warning : reason);

@@ -68,6 +68,7 @@ start_backup(uv_loop_t *loop, const struct spawn *spawn, struct child_spec spec,
 	spec.argv = backup.words.argv;
 	spec.env = backup.env.argv;
 	spec.stdin_text = backup.request;
+	spec.users_command = spawn->command;
 	child = child_start(loop, &spec, errmsg);
 	free(backup.request);
 	return child;

@@ -15,6 +15,7 @@
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/file.h"
+#include "lib/harmless.h"
 #include "lib/path.h"
 #include "postgres/postgres.h"
 
@@ -45,16 +46,11 @@ show_value(const char *name, const char *value,
     char shown[POSTGRES_OVERRIDE_VALUE_MAX])
 {
 	const int room = POSTGRES_OVERRIDE_VALUE_MAX - 6;
+	char harmless[HARMLESS_SIZE];
 
-	if (strcasestr(value, "password") != NULL ||
-	    strcasestr(value, "secret") != NULL ||
-	    (strcmp(name, "primary_conninfo") == 0 &&
-		strchr(value, '@') != NULL))
-		snprintf(shown, POSTGRES_OVERRIDE_VALUE_MAX,
-		    "a value that may contain a password");
-	else
-		snprintf(shown, POSTGRES_OVERRIDE_VALUE_MAX, "'%.*s%s'", room,
-		    value, strlen(value) > (size_t)room ? "..." : "");
+	value = harmless_setting(name, value, harmless);
+	snprintf(shown, POSTGRES_OVERRIDE_VALUE_MAX, "'%.*s%s'", room, value,
+	    strlen(value) > (size_t)room ? "..." : "");
 }
 
 /*

@@ -12,9 +12,11 @@
 
 #include "../bundle.h"
 #include "../cli.h"
+#include "configuration/configuration_messages.h"
 #include "host/support.h"
 #include "lib/child_process.h"
 #include "lib/clock.h"
+#include "lib/harmless.h"
 #include "lib/owner.h"
 #include "lib/text_buffer.h"
 #include "membership/node_defaults.h"
@@ -25,6 +27,7 @@
 struct support {
 	struct cli *cli;
 	struct bundle *bundle;
+	struct secrets *secrets;
 	struct conf conf;
 	struct text_buffer contents;	/* the entry that lists the others */
 	unsigned hidden;
@@ -145,11 +148,17 @@ add_own_file(struct support *s, const char *file)
 	free(text);
 }
 
-/* Under systemd the log is there, also that of an agent that cannot start. */
+/*
+ * Under systemd the log is there, also that of an agent that cannot start.  The unit
+ * also has PostgreSQL's log if that goes to syslog, so our programs are named.
+ */
 static void
 add_journal(struct support *s)
 {
 	static const char *const argv[] = { "journalctl", "--unit=failoverd*",
+		"--identifier=systemd", "--identifier=failoverd",
+		"--identifier=failover-ip", "--identifier=prepare-host",
+		"--identifier=reboot-step",
 		"--lines=20000", "--no-pager", "--quiet", NULL };
 	char name[128], *output[2], errmsg[ERRMSG_MAX];
 
@@ -185,12 +194,32 @@ add_node(struct support *s, const char *node)
 
 /* ---- all of it ---- */
 
+static void
+hide_commands(struct support *s, const struct answer *listing)
+{
+	json_t *rows = config_listing_read(answer_data(listing)).settings, *row;
+	char room[HARMLESS_SIZE];
+	size_t i;
+
+	json_array_foreach(rows, i, row) {
+		const struct config_row one = config_row_read(row);
+		const char *shown = harmless_setting(one.name, one.value, room);
+
+		if (strcmp(shown, one.value) == 0)
+			continue;
+		secrets_learn_command(s->secrets, one.value);
+		MESSAGE_SET(config_row, row, value, shown);
+		s->hidden++;
+	}
+}
+
 /* What the agent answers, its errors too; of status the names of the nodes. */
 static json_t *
 add_answers(struct support *s)
 {
-	static const char *const commands[] = { "ping", "status", "explain",
-		"events", "history", "jobs", "check", "config-show" };
+	/* The settings come first, because they tell what else to hide. */
+	static const char *const commands[] = { "config-show", "ping", "status",
+		"explain", "events", "history", "jobs", "check" };
 	json_t *nodes = json_array();
 	struct answer answer;
 	char name[64];
@@ -198,6 +227,8 @@ add_answers(struct support *s)
 
 	for (i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
 		cli_call(s->cli, commands[i], NULL, NULL, &answer);
+		if (i == 0)
+			hide_commands(s, &answer);
 		snprintf(name, sizeof(name), "%s.json", commands[i]);
 		add_json(s, name, answer.object);
 		if (strcmp(commands[i], "status") == 0)
@@ -266,7 +297,6 @@ cmd_support_bundle(struct cli *cli)
 {
 	const char *file = cli_value(cli, "--output");
 	struct support s = { .cli = cli };
-	struct secrets *secrets;
 	char name[256], errmsg[ERRMSG_MAX] = "";
 	int result = EXIT_REFUSED;
 	bool has_changed;
@@ -284,12 +314,12 @@ cmd_support_bundle(struct cli *cli)
 		file = name;
 	}
 	has_changed = owner_assume_agent(s.conf.state_dir);
-	secrets = secrets_learn(&s.conf, errmsg);
+	s.secrets = secrets_learn(&s.conf, errmsg);
 	owner_return(has_changed);
-	if (secrets == NULL)
+	if (s.secrets == NULL)
 		return cli_fail(cli, EXIT_REFUSED, "Run this command as root "
 		    "or as the agent's user.", "%s", errmsg);
-	s.bundle = bundle_open(file, "failoverd-support", secrets, errmsg);
+	s.bundle = bundle_open(file, "failoverd-support", s.secrets, errmsg);
 	if (s.bundle != NULL) {
 		s.missing = json_array();
 		collect(&s);
@@ -300,7 +330,7 @@ cmd_support_bundle(struct cli *cli)
 			result = report(&s, file);
 		json_decref(s.missing);
 	}
-	secrets_free(secrets);
+	secrets_free(s.secrets);
 	return result == EXIT_DONE ? EXIT_DONE : cli_fail(cli, EXIT_REFUSED,
 	    "Specify another file with --output.", "%s", errmsg);
 }
@@ -320,7 +350,7 @@ const struct cli_command command_support_bundle = {
 	.example = "support-bundle --output sales.tar",
 	.about = "Writes a tar archive with the state of the cluster as the "
 	    "agents report it, and the configuration and recent log lines of "
-	    "every reachable node. Each node's secrets are searched for and "
-	    "removed.",
+	    "every reachable node. Keys and passwords are removed, and so is "
+	    "every word of a command that is not known to be harmless.",
 	.options = support_bundle_options,
 };

@@ -10,6 +10,7 @@
 #include "core/settings.h"
 #include "core/texts.h"
 #include "host/postgres_value.h"
+#include "lib/harmless.h"
 #include "lib/json_text.h"
 #include "postgres/postgres.h"
 
@@ -98,8 +99,11 @@ config_reserved(const struct config_change *change, const char *name,
 json_t *
 config_shown_value(const char *name, const char *value)
 {
-	return value == NULL ? json_null() :
-			       control_text(drift_shown_value(name, value));
+	char shown[HARMLESS_SIZE];
+
+	if (value == NULL)
+		return json_null();
+	return control_text(harmless_setting(name, value, shown));
 }
 
 /* ---- changing one parameter ---- */
