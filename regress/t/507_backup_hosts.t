@@ -132,7 +132,7 @@ subtest 'the page for a dropped table' => sub {
 	my @commands = map { $_->{line} } Manual::steps($page, 'A table was dropped');
 	my ($copy, $seen);
 
-	is(scalar @commands, 6, 'has five steps, and a command for CASCADE');
+	is(scalar @commands, 9, 'has five steps, a command for CASCADE, and three that t/258 runs');
 	shop(primary(), 'CREATE VIEW large AS SELECT * FROM orders WHERE id > 99');
 	my ($time) = now(primary()) =~ / ([\d:.]+)/;
 	shop(primary(), 'DROP TABLE orders CASCADE');
