@@ -210,6 +210,11 @@ bool	peers_is_up(const struct peers *peers, const char *node);
 /* The number that a node has called from last; false: only we have called. */
 bool	peers_comes_from(const struct peers *peers, const char *node,
 	    char *number, size_t size);
+/*
+ * This host's address in a link to a member, or "".  A link that the member has
+ * opened is preferred: it shows where the advertised address leads.
+ */
+void	peers_own_address(const struct peers *peers, char *number, size_t size);
 /* As if the connection had broken: it is made anew.  down follows. */
 void	peers_close(struct peers *peers, const char *node,
 	    const char *reason);

@@ -205,19 +205,36 @@ bool	postgres_user_value(const struct postgres *pg, const char *name,
 /*
  * Where the server is to listen, so that it is reached where this node is
  * advertised: where the user has set nothing, on all addresses; else on what
- * this host has of his list, and the advertised address.  [worker]: names are
- * looked up, unless owned.conf has the answer.
+ * this host has of his list, and the advertised address.  If that is forwarded
+ * to this host, and nothing of the list is on a network, link_address stands
+ * for it: this host's end of a connection between agents, or NULL or "".
+ * [worker]: names are looked up, unless owned.conf has the answer.
  */
 #define POSTGRES_LISTEN_MAX	1024
+#define POSTGRES_ADDRESS_MAX	80
 #define POSTGRES_LISTEN_MARK	"failoverd.listen_addresses"
+#define POSTGRES_LISTEN_FOUND	"failoverd.listen_found"
 struct postgres_listen {
 	char users[POSTGRES_LISTEN_MAX / 2];	/* what he has set, or "" */
+	bool is_only_ours;		/* PostgreSQL's files do not have that */
 	char list[POSTGRES_LISTEN_MAX];	/* to be set; "" = his will do */
 	char mark[POSTGRES_LISTEN_MAX];	/* in owned.conf: of what it was made;
 					 * "" = of nothing */
+	char found[POSTGRES_ADDRESS_MAX];	/* where other nodes reach it,
+						 * or last did; or "" */
+	bool is_unreachable;		/* the host has no such address now */
+	bool awaits_advertised;		/* the list names it, and the host
+					 * lacks it */
 };
-void	postgres_listen(const struct postgres *pg,
+void	postgres_listen(const struct postgres *pg, const char *link_address,
 	    struct postgres_listen *listen);
+
+/*
+ * Fails if a start has to wait for that address.  A server that is alone waits
+ * only for one that is known.  [worker]
+ */
+int	postgres_check_listen(const struct postgres *pg,
+	    const char *link_address, bool is_alone, char *errmsg);
 
 /* Does this host have any address of that listen_addresses?  [worker] */
 bool	postgres_can_listen(const char *list);
@@ -241,6 +258,7 @@ struct postgres_owned {
 	const char *upstream_host, *upstream_port;
 	const char *upstream_address;	/* the host's number, so that nothing
 				 * has to resolve it; NULL = unknown */
+	const char *link_address;	/* for postgres_listen() */
 	const char *slot_name;		/* ours on the upstream; "" = none */
 	/* synchronous_standby_names as SQL text, "" = empty */
 	const char *synchronous_standby_names;

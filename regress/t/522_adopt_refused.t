@@ -91,6 +91,10 @@ for my $case (@cases) {
 	is(since(), $running, '... and it goes on');
 	$n1->postgres_ok($mend);
 }
+$n1->postgres_ok("echo \"listen_addresses = 'localhost'\" >>$conf");
+like(join(' ', init('--pg-advertise 192.0.2.9:5433')) =~ s/\s+/ /gr, qr/^3 .*other nodes could not reach/,
+    'a forwarded address, with a list that has no network');
+$n1->postgres_ok("sed -i '\$d' $conf");
 $n1->postgres_ok("initdb -N -D /srv/pg/other >/dev/null; pg_ctl -s -w -D \\
     /srv/pg/other -o '-p 5999 -c listen_addresses=*' -l /srv/pg/olog start");
 my ($exit, $out, $err) = init('--pg-advertise ' . $n1->address . ':5999');

@@ -365,6 +365,7 @@ static const char owned_golden[] =
 "\n"
 "port = 5432\n"
 "failoverd.listen_addresses = '127.0.0.1 10.0.0.11,127.0.0.1'\n"
+"failoverd.listen_found = '127.0.0.1'\n"
 "listen_addresses = '10.0.0.11,127.0.0.1'\n"
 "unix_socket_directories = '/run/pg''s'\n"
 "\n"
@@ -550,13 +551,15 @@ test_owned(void)
 
 /* --- Where it listens ----------------------------------------------------- */
 
+static const char *link_address;
+
 /* listen_addresses in owned.conf, "-" = none, which is written, too. */
 static const char *
 listens(struct postgres *pg, const char *host, const char *config)
 {
 	static char list[POSTGRES_LISTEN_MAX];
 	struct postgres_owned owned = { .self_name = "n2",
-	    .need_not_last = true };
+	    .link_address = link_address, .need_not_last = true };
 
 	snprintf(pg->host, sizeof(pg->host), "%s", host);
 	if (config != NULL)
@@ -596,12 +599,12 @@ test_listen(void)
 	    "127.0.0.1,127.0.0.7",
 	    "what this host does not have is another's, copied with the rest");
 	is_text(listens(&pg, "192.0.2.9", "listen_addresses = '192.0.2.1'\n"),
-	    "*", "nothing of it is here: somebody else's address leads here");
+	    "-", "nothing of it is here: no reason to listen everywhere");
 	is_text(listens(&pg, "localhost", "listen_addresses = 'localhost'\n"),
 	    "-", "a cluster on one host stays there");
 	is_text(listens(&pg, "no-such-host.invalid",
-	    "listen_addresses = 'localhost'\n"), "*",
-	    "a name that leads nowhere is no reason to be unreachable");
+	    "listen_addresses = 'localhost'\n"), "-",
+	    "nor is a name that leads nowhere");
 
 	/* postgresql.auto.conf is read last. */
 	put("data/postgresql.auto.conf", "listen_addresses = '127.0.0.7'\n");
@@ -632,6 +635,61 @@ test_listen(void)
 	    "\n");
 	is_text(listens(&pg, "127.0.0.5", NULL), "127.0.0.1,127.0.0.5",
 	    "unless the host has another address by now");
+}
+
+/* What owned.conf then has, and whether PostgreSQL may start. */
+static void
+test_missing_address(void)
+{
+#define MARK(text)	"failoverd.listen_addresses = '" text "'\n"
+#define LIST(text)	"listen_addresses = '" text "'\n"
+	static const struct {
+		const char *what, *host, *users, *stored, *link, *list;
+		bool starts, starts_alone;
+	} cases[] = {
+		{ "the list names a late address", "192.0.2.9",
+		    LIST("127.0.0.1,192.0.2.9"), "", "127.0.0.5", "-", 0, 0 },
+		{ "the address was there before", "n2.invalid",
+		    LIST("0.0.0.0"), MARK("n2.invalid 0.0.0.0")
+		    "failoverd.listen_found = '192.0.2.9'\n", "127.0.0.5", "-",
+		    0, 0 },
+		{ "... and had been added", "192.0.2.9", LIST("127.0.0.1"),
+		    MARK("192.0.2.9 127.0.0.1") LIST("127.0.0.1,192.0.2.9"),
+		    "127.0.0.5", "127.0.0.1,192.0.2.9", 0, 0 },
+		{ "a forwarded address", "192.0.2.9",
+		    LIST("127.0.0.1,192.0.2.1"), "", "127.0.0.5",
+		    "127.0.0.1,127.0.0.5", 1, 1 },
+		{ "... before any agent has connected", "192.0.2.9",
+		    LIST("127.0.0.1"), "", "", "-", 0, 1 },
+		{ "... with a list that will do", "192.0.2.9", LIST("0.0.0.0"),
+		    "", "127.0.0.5", "-", 1, 1 },
+		{ "a list that 0.4.0 has widened", "127.0.0.7",
+		    LIST("127.0.0.7"), MARK("127.0.0.7 127.0.0.7") LIST("*"), "",
+		    "-", 1, 1 },
+		{ "... and taken from postgresql.auto.conf", "127.0.0.7", "",
+		    MARK("ALTER SYSTEM: 127.0.0.7 127.0.0.7") LIST("*"), "",
+		    "127.0.0.7", 1, 1 },
+		{ "... which was empty", "192.0.2.9", "",
+		    MARK("ALTER SYSTEM: 192.0.2.9 ") LIST("*"), "", "", 0, 1 },
+	};
+	struct postgres pg;
+
+	fake(&pg, 15);
+	snprintf(pg.owned_file, sizeof(pg.owned_file), "%s",
+	    at("state/owned.conf"));
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		put("state/owned.conf", cases[i].stored);
+		link_address = cases[i].link;
+		(void)listens(&pg, cases[i].host, cases[i].users);
+		/* The second time has only what the first has stored. */
+		link_address = NULL;
+		is_text(listens(&pg, cases[i].host, NULL), cases[i].list,
+		    cases[i].what);
+		is_int(postgres_check_listen(&pg, cases[i].link, false,
+		    errmsg) == 0, cases[i].starts, "... the start");
+		is_int(postgres_check_listen(&pg, "", true, errmsg) == 0,
+		    cases[i].starts_alone, "... and that of a single server");
+	}
 }
 
 /* --- pg_hba.conf ---------------------------------------------------------- */
@@ -1818,6 +1876,7 @@ main(void)
 	test_start_argv();
 	test_owned();
 	test_listen();
+	test_missing_address();
 	test_hba();
 	test_hba_kept();
 	test_passfile();

@@ -84,6 +84,19 @@ start_fill_addresses(const struct execute *ex, struct hba_addresses *addresses)
 			add_address(addresses, host);
 }
 
+/* The links between agents say nothing of another network for PostgreSQL. */
+static void
+fill_link_address(const struct execute *ex, struct files *files)
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+
+	if (ex->local->peers != NULL && conf_split_address(
+	    ex->local->conf.advertise, "7432", host, sizeof(host), port,
+	    sizeof(port), errmsg) == 0 && strcmp(host, ex->server->pg.host) == 0)
+		peers_own_address(ex->local->peers, files->link_address,
+		    sizeof(files->link_address));
+}
+
 void
 start_fill(struct work *work, struct files *files, uint32_t upstream_id,
     const struct ssn *ssn)
@@ -101,6 +114,7 @@ start_fill(struct work *work, struct files *files, uint32_t upstream_id,
 	files->apply_delay_ms = self != NULL ? self->apply_delay_ms : 0;
 	memcpy(files->self_name, ex->local->conf.node,
 	    sizeof(files->self_name));
+	fill_link_address(ex, files);
 	files->member_count = state_data_members(&ex->local->state);
 	files->some_observed = state_watched_members(&ex->local->state) > 0;
 	files->copies_slots = ex->local->state.settings.copy_logical_slots;

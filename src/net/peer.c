@@ -810,6 +810,29 @@ peers_comes_from(const struct peers *peers, const char *node, char *number,
 }
 
 void
+peers_own_address(const struct peers *peers, char *number, size_t size)
+{
+	number[0] = '\0';
+	for (struct link *link = peers->links; link != NULL; link = link->next) {
+		struct sockaddr_storage own;
+		int len = sizeof(own);
+
+		/* A member may yet refuse a call from the wrong address. */
+		if (link->state == LINK_UP && link->hello.member_id != 0 &&
+		    (!link->dialled ||
+		    (number[0] == '\0' && dial_was_steady(link))) &&
+		    uv_tcp_getsockname(&link->tcp, (struct sockaddr *)&own,
+		    &len) == 0)
+			(void)getnameinfo((struct sockaddr *)&own,
+			    (socklen_t)len, number, (socklen_t)size, NULL, 0,
+			    NI_NUMERICHOST);
+	}
+	/* A listener for both families spells an IPv4 address like this. */
+	if (strncmp(number, "::ffff:", 7) == 0 && strchr(number, '.') != NULL)
+		memmove(number, number + 7, strlen(number + 7) + 1);
+}
+
+void
 peers_close(struct peers *peers, const char *node, const char *reason)
 {
 	struct link *link = peers_find_up(peers, node);

@@ -118,8 +118,8 @@ node_of(const struct target *target)
 }
 
 /* A link that ends at once must not be called again at once for ever. */
-static bool
-was_steady(const struct link *link)
+bool
+dial_was_steady(const struct link *link)
 {
 	return uv_now(link->peers->loop) - link->up_at >= STEADY_MS;
 }
@@ -288,7 +288,7 @@ dial_link_closed(struct link *link)
 		return;
 	target->link = NULL;
 	if (link->was_up) {
-		if (was_steady(link))
+		if (dial_was_steady(link))
 			target->backoff_ms = BACKOFF_MIN_MS;
 		schedule(target);
 		return;
@@ -311,7 +311,7 @@ dial_wake(const struct link *link)
 		if (!t->wanted || t->link != NULL || t->is_resolving ||
 		    strcmp(node_of(t), link->node) != 0)
 			continue;
-		if (was_steady(link))
+		if (dial_was_steady(link))
 			t->backoff_ms = BACKOFF_MIN_MS;
 		schedule(t);
 	}

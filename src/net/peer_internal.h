@@ -85,6 +85,7 @@ void	peer_secret_closed(const struct link *link);
 /* peer_dial.c */
 /* Returns true if the node that has answered needs no further link. */
 bool	dial_is_duplicate(const struct link *link);
+bool	dial_was_steady(const struct link *link);
 void	dial_link_up(struct link *link);
 void	dial_link_closed(struct link *link);
 /* A link that was up has ended: whoever did not call because of it may. */

@@ -76,6 +76,7 @@ work_write_files(const struct postgres *pg, const struct files *files,
 	owned.upstream_host = files->host;
 	owned.upstream_address = files->number;
 	owned.upstream_port = files->port;
+	owned.link_address = files->link_address;
 	owned.slot_name = files->slot;
 	owned.apply_delay_ms = files->apply_delay_ms;
 	owned.synchronous_standby_names = files->sync_text;
@@ -426,7 +427,9 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	if (standby && drop_dead_ends(pg, start, errmsg) != 0)
 		return -1;
 	install_configuration(pg, start);
-	if (find_gate(pg, start, errmsg) != 0 ||
+	if (postgres_check_listen(pg, start->files.link_address,
+		start->files.member_count <= 1, errmsg) != 0 ||
+	    find_gate(pg, start, errmsg) != 0 ||
 	    postgres_prepare_agent_access(pg, errmsg) != 0 ||
 	    postgres_restore_conf(pg, errmsg) != 0 ||
 	    work_write_files(pg, &start->files, errmsg) != 0 ||

@@ -2,8 +2,9 @@
  * postgres_listen.c - computes listen_addresses for the local PostgreSQL.
  *
  * The server must be reachable at this node's advertised address, even if its
- * configuration was copied from another node.  An address that this host does
- * not have must never prevent the server from starting.
+ * configuration was copied from another node.  That one address is all that may
+ * ever be added to a list of the user's.  While the host lacks it, as early in a
+ * boot, the start waits: PostgreSQL would not listen there once it has come.
  */
 #include "postgres/postgres.h"
 
@@ -16,10 +17,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "core/shorten.h"
 #include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
-#include "lib/ip_address.h"
+#include "lib/fail.h"
 
 #define NUMBERS_MAX 8
 #define EVERYWHERE  "*"
@@ -126,35 +128,50 @@ number_text(const struct sockaddr_storage *address, char *text, size_t size)
 
 /* A comparison of the user's listen_addresses with the advertised addresses. */
 struct listen_coverage {
-	struct ip_addresses advertised;
+	struct ip_addresses resolved;	/* all those of the advertised host */
+	struct ip_addresses advertised; /* those that this host has */
 	bool covered[NUMBERS_MAX];
-	/* some entry is reachable from other hosts */
-	bool is_reachable;
+	/* some entry is an advertised address that this host lacks */
+	bool awaits_advertised;
+	/* an entry that covers an advertised address, or else any on a network */
+	char found[POSTGRES_ADDRESS_MAX];
 	/* the entries that this host can bind */
 	char kept[POSTGRES_LISTEN_MAX];
 };
+
+static void
+judge_local(struct listen_coverage *j, const struct sockaddr_storage *number)
+{
+	bool is_better = j->found[0] == '\0' && !is_loopback(number);
+
+	for (unsigned k = 0; k < j->advertised.count; k++)
+		if (is_same_number(number, &j->advertised.address[k]) ||
+		    (is_any(number) &&
+			number->ss_family ==
+			    j->advertised.address[k].ss_family))
+			is_better = j->covered[k] = true;
+	if (is_better)
+		number_text(number, j->found, sizeof(j->found));
+}
 
 static void
 judge_entry(struct listen_coverage *j, const char *entry)
 {
 	struct ip_addresses numbers;
 	bool local = false;
-	unsigned i, k;
 
 	resolve_host(entry, &numbers);
-	for (i = 0; i < numbers.count; i++) {
+	for (unsigned i = 0; i < numbers.count; i++) {
 		const struct sockaddr_storage *number = &numbers.address[i];
 
-		if (!is_local(number))
+		if (is_local(number)) {
+			local = true;
+			judge_local(j, number);
 			continue;
-		local = true;
-		j->is_reachable = j->is_reachable || !is_loopback(number);
-		for (k = 0; k < j->advertised.count; k++)
-			if (is_same_number(number, &j->advertised.address[k]) ||
-			    (is_any(number) &&
-				number->ss_family ==
-				    j->advertised.address[k].ss_family))
-				j->covered[k] = true;
+		}
+		for (unsigned k = 0; k < j->resolved.count; k++)
+			j->awaits_advertised |= is_same_number(number,
+			    &j->resolved.address[k]);
 	}
 	if (local)
 		text_join(j->kept, sizeof(j->kept), ",", "%s", entry);
@@ -166,62 +183,58 @@ judge_entry(struct listen_coverage *j, const char *entry)
  * addresses count only for "localhost" and numeric addresses.
  */
 static void
-find_advertised(const char *host, struct ip_addresses *numbers)
+find_advertised(const char *host, struct listen_coverage *j)
 {
-	bool here = strcasecmp(host, "localhost") == 0 ||
+	const bool here = strcasecmp(host, "localhost") == 0 ||
 	    strchr(host, ':') != NULL ||
 	    host[strspn(host, "0123456789.")] == '\0';
-	struct ip_addresses all;
-	unsigned i;
 
-	resolve_host(host, &all);
-	numbers->count = 0;
-	for (i = 0; i < all.count; i++)
-		if (is_local(&all.address[i]) &&
-		    (here || !is_loopback(&all.address[i])))
-			numbers->address[numbers->count++] = all.address[i];
+	resolve_host(host, &j->resolved);
+	for (unsigned i = 0; i < j->resolved.count; i++) {
+		const struct sockaddr_storage *number = &j->resolved.address[i];
+
+		if (is_local(number) && (here || !is_loopback(number)))
+			j->advertised.address[j->advertised.count++] = *number;
+	}
 }
 
 /*
- * Builds the listen_addresses to set, or "" if the user's list is sufficient.
+ * Sets the list and the address that was found.  Returns false, and changes
+ * nothing, if the host has no such address now.
  */
-static void
-make_list(const struct postgres *pg, const char *users, char *list, size_t size)
+static bool
+make_list(const char *host, struct postgres_listen *listen)
 {
-	char entry[256], number[INET6_ADDRSTRLEN + 32];
-	struct listen_coverage j = { .is_reachable = false };
-	const char *rest = users;
+	struct listen_coverage j = { .awaits_advertised = false };
+	const char *rest = listen->users;
 	bool complete = true;
-	unsigned i;
+	char entry[256];
 
-	list[0] = '\0';
-	find_advertised(pg->host, &j.advertised);
+	find_advertised(host, &j);
 	while (postgres_next_item(&rest, entry, sizeof(entry)))
 		judge_entry(&j, entry);
-	/*
-	 * The advertised address is not local, so it is forwarded to one of
-	 * this host's addresses, and there is no way to tell which.
-	 */
-	if (j.advertised.count == 0) {
-		if (!j.is_reachable)
-			snprintf(list, size, EVERYWHERE);
-		return;
-	}
-	for (i = 0; i < j.advertised.count; i++) {
+	listen->awaits_advertised = j.awaits_advertised;
+	/* Another address of the list does not replace one that is missing. */
+	if (j.advertised.count == 0 &&
+	    (j.found[0] == '\0' || listen->found[0] != '\0'))
+		return false;
+	for (unsigned i = 0; i < j.advertised.count; i++) {
 		if (j.covered[i])
 			continue;
 		complete = false;
-		number_text(&j.advertised.address[i], number, sizeof(number));
-		text_join(j.kept, sizeof(j.kept), ",", "%s", number);
+		number_text(&j.advertised.address[i], j.found, sizeof(j.found));
+		text_join(j.kept, sizeof(j.kept), ",", "%s", j.found);
 	}
-	if (!complete)
-		snprintf(list, size, "%s", j.kept);
+	snprintf(listen->list, sizeof(listen->list), "%s",
+	    complete ? "" : j.kept);
+	memcpy(listen->found, j.found, sizeof(listen->found));
+	return true;
 }
 
 bool
 postgres_can_listen(const char *list)
 {
-	struct listen_coverage j = { .is_reachable = false };
+	struct listen_coverage j = { .awaits_advertised = false };
 	char entry[256];
 
 	while (postgres_next_item(&list, entry, sizeof(entry))) {
@@ -234,62 +247,43 @@ postgres_can_listen(const char *list)
 
 /* ---- reusing the previous result ---- */
 
-/*
- * Returns true if this host still has the address that failoverd added, which
- * is the last one in the list.
- */
 static bool
-is_still_there(const char *list)
+is_still_there(const char *address)
 {
-	const char *last = strrchr(list, ',');
-	struct addrinfo hints = { .ai_flags = AI_NUMERICHOST,
-		.ai_socktype = SOCK_STREAM },
-			*ai = NULL;
-	struct sockaddr_storage address = { 0 };
+	struct ip_addresses numbers;
 
-	if (list[0] == '\0' || strcmp(list, EVERYWHERE) == 0)
-		return true;
-	if (getaddrinfo(last != NULL ? last + 1 : list, NULL, &hints, &ai) != 0)
-		return false;
-	memcpy(&address, ai->ai_addr, ai->ai_addrlen);
-	freeaddrinfo(ai);
-	return is_local(&address);
-}
-
-/* Returns true if the list has IP addresses of a network, but none is this host's. */
-static bool
-has_moved(const char *list)
-{
-	struct listen_coverage j = { .is_reachable = false };
-	struct ip_address address;
-	bool is_any_gone = false;
-	char entry[256];
-
-	while (postgres_next_item(&list, entry, sizeof(entry)))
-		if (ip_address_parse(entry, &address)) {
-			judge_entry(&j, entry);
-			is_any_gone = is_any_gone || !is_still_there(entry);
-		}
-	return is_any_gone && !j.is_reachable;
+	resolve_host(address, &numbers);
+	return numbers.count > 0 && is_local(&numbers.address[0]);
 }
 
 /*
- * Reuses the list in owned.conf if it was computed from the same input.  A new
+ * Takes the result in owned.conf if it was computed from the same input.  A new
  * list would not take effect while the server runs, and a failover must not
  * wait for name lookups.
  */
-static bool
-recall(const struct postgres *pg, const char *mark, char *list, size_t size)
+static void
+recall(const struct postgres *pg, struct postgres_listen *listen)
 {
-	char known[POSTGRES_LISTEN_MAX];
+	char stored[POSTGRES_LISTEN_MAX];
+	const char *last;
 
 	if (!postgres_find_setting(pg->owned_file, POSTGRES_LISTEN_MARK, NULL,
-		known, sizeof(known)) ||
-	    strcmp(known, mark) != 0)
-		return false;
-	postgres_find_setting(pg->owned_file, "listen_addresses", NULL, list,
-	    size);
-	return is_still_there(list);
+		stored, sizeof(stored)) ||
+	    strcmp(stored, listen->mark) != 0)
+		return;
+	postgres_find_setting(pg->owned_file, POSTGRES_LISTEN_FOUND, NULL,
+	    listen->found, sizeof(listen->found));
+	/* A file of version 0.4.0 may have all addresses in place of the list. */
+	if (!postgres_find_setting(pg->owned_file, "listen_addresses", NULL,
+		stored, sizeof(stored)) ||
+	    strcmp(stored, EVERYWHERE) == 0 ||
+	    strcmp(stored, listen->users) == 0)
+		return;
+	memcpy(listen->list, stored, sizeof(listen->list));
+	/* An address that was added is the last one. */
+	last = strrchr(stored, ',');
+	shorten_copy(listen->found, sizeof(listen->found),
+	    last != NULL ? last + 1 : stored);
 }
 
 /* ---- the user's setting ---- */
@@ -321,21 +315,27 @@ recall_altered(const struct postgres *pg, char *list, size_t size)
  * becomes ALTERED if the value came from ALTER SYSTEM, otherwise "".
  */
 static bool
-find_users(const struct postgres *pg, const char **source, char *list,
-    size_t size)
+find_users(const struct postgres *pg, const char **source,
+    struct postgres_listen *listen)
 {
+	char *list = listen->users;
+	const size_t size = sizeof(listen->users);
+
 	*source = "";
+	listen->is_only_ours = true;
 	if (pg->listen_addresses[0] != '\0') {
 		snprintf(list, size, "%s", pg->listen_addresses);
 		return true;
 	}
 	*source = ALTERED;
-	if (postgres_find_setting(PATH_JOIN(pg->data_dir,
-				      "postgresql.auto.conf"),
-		"listen_addresses", NULL, list, size) ||
-	    recall_altered(pg, list, size))
+	listen->is_only_ours =
+	    !postgres_find_setting(PATH_JOIN(pg->data_dir,
+				       "postgresql.auto.conf"),
+		"listen_addresses", NULL, list, size);
+	if (!listen->is_only_ours || recall_altered(pg, list, size))
 		return true;
 	*source = "";
+	listen->is_only_ours = false;
 	return postgres_find_setting(pg->config_file, "listen_addresses",
 	    pg->owned_file, list, size);
 }
@@ -352,12 +352,13 @@ has_everywhere(const char *list)
 }
 
 void
-postgres_listen(const struct postgres *pg, struct postgres_listen *listen)
+postgres_listen(const struct postgres *pg, const char *link_address,
+    struct postgres_listen *listen)
 {
 	const char *source;
 
 	memset(listen, 0, sizeof(*listen));
-	if (!find_users(pg, &source, listen->users, sizeof(listen->users))) {
+	if (!find_users(pg, &source, listen)) {
 		snprintf(listen->list, sizeof(listen->list), EVERYWHERE);
 		return;
 	}
@@ -365,8 +366,37 @@ postgres_listen(const struct postgres *pg, struct postgres_listen *listen)
 		return;
 	snprintf(listen->mark, sizeof(listen->mark), "%s%s %s", source,
 	    pg->host, listen->users);
-	if (!recall(pg, listen->mark, listen->list, sizeof(listen->list)) ||
-	    (listen->list[0] == '\0' && has_moved(listen->users)))
-		make_list(pg, listen->users, listen->list,
-		    sizeof(listen->list));
+	recall(pg, listen);
+	if ((listen->found[0] != '\0' && is_still_there(listen->found)) ||
+	    make_list(pg->host, listen))
+		return;
+	/*
+	 * An advertised address that the host has never had is forwarded to it.  One
+	 * that it has had, or that the list names, is only late.
+	 */
+	listen->is_unreachable = listen->found[0] != '\0' ||
+	    listen->awaits_advertised || link_address == NULL ||
+	    link_address[0] == '\0' || !make_list(link_address, listen);
+}
+
+int
+postgres_check_listen(const struct postgres *pg, const char *link_address,
+    bool is_alone, char *errmsg)
+{
+	struct postgres_listen listen;
+
+	postgres_listen(pg, link_address, &listen);
+	if (!listen.is_unreachable)
+		return 0;
+	if (listen.found[0] != '\0' || listen.awaits_advertised)
+		return fail(errmsg,
+		    "waiting for this host to get its address %s; if that is "
+		    "gone for good, name another in listen_addresses",
+		    listen.found[0] != '\0' ? listen.found : pg->host);
+	if (is_alone)
+		return 0;
+	return fail(errmsg,
+	    "other nodes could not reach it; add to listen_addresses the "
+	    "address of this host that %s leads to",
+	    pg->host);
 }

@@ -465,17 +465,19 @@ put_archive(struct text_buffer *out, const struct postgres *pg,
 
 /* Writes listen_addresses, so that the other nodes can reach this server. */
 static void
-put_listen(struct text_buffer *out, const struct postgres *pg)
+put_listen(struct text_buffer *out, const struct postgres *pg,
+    const struct postgres_owned *owned)
 {
 	struct postgres_listen listen;
 
-	postgres_listen(pg, &listen);
+	postgres_listen(pg, owned->link_address, &listen);
 	if (listen.mark[0] != '\0')
 		postgres_put_setting(out, POSTGRES_LISTEN_MARK, listen.mark);
-	if (listen.list[0] != '\0' || pg->listen_addresses[0] != '\0')
+	if (listen.found[0] != '\0')
+		postgres_put_setting(out, POSTGRES_LISTEN_FOUND, listen.found);
+	if (listen.list[0] != '\0' || listen.is_only_ours)
 		postgres_put_setting(out, "listen_addresses",
-		    listen.list[0] != '\0' ? listen.list :
-					     pg->listen_addresses);
+		    listen.list[0] != '\0' ? listen.list : listen.users);
 }
 
 static void
@@ -503,7 +505,7 @@ postgres_owned_text(const struct postgres *pg,
 	    "# It is included by postgresql.conf, as its last line.\n\n"
 	    "port = %s\n",
 	    owned->self_name, pg->port);
-	put_listen(&out, pg);
+	put_listen(&out, pg, owned);
 	if (pg->socket_dir[0] != '\0')
 		postgres_put_setting(&out, "unix_socket_directories",
 		    pg->socket_dir);

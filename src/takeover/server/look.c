@@ -162,8 +162,15 @@ look_at_listening(const struct postgres *pg, struct findings *look)
 {
 	struct postgres_listen listen;
 
-	postgres_listen(pg, &listen);
-	if (listen.list[0] != '\0')
+	postgres_listen(pg, NULL, &listen);
+	if (listen.is_unreachable)
+		finding_fail(look,
+		    "Add the address of this host that it leads to, or choose "
+		    "another with --pg-advertise HOST:PORT.",
+		    "other nodes could not reach PostgreSQL: listen_addresses "
+		    "is \"%s\", and %s is no network address of this host",
+		    listen.users, pg->host);
+	else if (listen.list[0] != '\0')
 		finding_note(look,
 		    "listen_addresses will change from \"%s\" to "
 		    "\"%s\", so that the other nodes can connect",
