@@ -31,6 +31,7 @@ static const struct {
 	    "/opt/push [secret] --key [secret] %p" },
 	{ "/opt/push /wJalrXUtnFEMI/K7MDENG KEY=/wJalrXUtn c2VjcmV0== 123456",
 	    "/opt/push [secret]" },
+	{ "KEY=/abc123 ssh -p /hunter2", "[secret] ssh -p [secret]" },
 	{ "cp\t'%p\nh\xc3\xbcsh", "cp '%p [secret]" },
 	{ "host=/run/postgresql port=6432; host=::1 password = 'a b' user=me",
 	    "host=/run/postgresql port=6432; host=::1 [secret] user=me" },

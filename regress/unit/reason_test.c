@@ -13,6 +13,10 @@ static const struct {
 	{ "an indented line alone", "  no room\n", "no room" },
 	{ "a syntax error has no label", "x.conf:5: syntax error: no value\n",
 	    "x.conf:5: syntax error: no value" },
+	{ "a token of postgresql.conf is left out",
+	    "LOG:  syntax error in file \"a\" line 5, near token \"hush\"\n"
+	    "FATAL:  configuration file \"a\" contains errors\n",
+	    "syntax error in file \"a\" line 5" },
 	{ "the first error of a client program",
 	    "pg_basebackup: error: could not write: No space left on device\n"
 	    "pg_basebackup: error: background process terminated\n"

@@ -20,9 +20,11 @@
 #define REPEATED_MIN 4
 
 #define WAL_FILE "000[0-9A-F]{5}([0-9A-F]{16})?(\\.[0-9A-F]{8})?(\\.[a-z0-9]+)*"
-/* Keys and tokens in Base64 may begin with a slash, but they have capitals. */
+/* A key may begin with a slash, but then has capitals or no second one. */
 #define PATH                                                                   \
-	"(pg_wal|\\$" REPOSITORY_VARIABLE ")?/[-a-z0-9._%/]*(" WAL_FILE ")?"
+	"(pg_wal|\\$" REPOSITORY_VARIABLE                                      \
+	"|/[-a-z0-9._]+)/[-a-z0-9._%/]*"                                       \
+	"(" WAL_FILE ")?"
 #define NAME "[-A-Za-z0-9._]+"
 
 /* A word is compared without its quotes, and without a semicolon at its end. */

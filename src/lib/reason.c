@@ -231,12 +231,16 @@ static bool
 take_line(const char **rest, char *line, size_t size)
 {
 	size_t len;
+	char *token;
 
 	if (*rest == NULL || **rest == '\0')
 		return false;
 	len = strcspn(*rest, "\r\n");
 	snprintf(line, size, "%.*s", (int)len, *rest);
 	*rest += len + ((*rest)[len] != '\0');
+	/* The token at a syntax error in a configuration file may be a password. */
+	if ((token = strstr(line, ", near token \"")) != NULL)
+		*token = '\0';
 	return true;
 }
 

@@ -13,10 +13,10 @@
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
 static int
-refuse(const char *text, const char *why, char *errmsg)
+refuse(const char *why, char *errmsg)
 {
-	shorten_format(errmsg, ERRMSG_MAX, "invalid repository \"%s\": %s",
-	    text, why);
+	/* The location is not quoted, because a wrong one may have a key in it. */
+	shorten_format(errmsg, ERRMSG_MAX, "invalid repository: %s", why);
 	return -1;
 }
 
@@ -73,18 +73,18 @@ repository_parse_location(const char *text, struct repository_location *place,
 
 	memset(place, 0, sizeof(*place));
 	if (strlen(text) > PLACE_MAX_LEN || !is_plain(text))
-		return refuse(text,
+		return refuse(
 		    "it is too long, or contains a double quote, a backslash "
 		    "or a control character",
 		    errmsg);
 	if (*path != '/' || (before > 0 && text[host_len] != ':'))
-		return refuse(text,
+		return refuse(
 		    "use NODE:/directory, /directory or s3://bucket/path",
 		    errmsg);
 	place->kind = before == 0 ? LOCATION_MOUNTED : LOCATION_HOST;
 	if (before > 0 && path[1] == '/') {
 		if (!read_type(text, host_len, place))
-			return refuse(text,
+			return refuse(
 			    "the supported storage types are s3, azure, gcs "
 			    "and sftp; set an endpoint with --option "
 			    "s3-endpoint=HOST",
@@ -98,12 +98,10 @@ repository_parse_location(const char *text, struct repository_location *place,
 	if (place->kind != LOCATION_MOUNTED &&
 	    (host_len == 0 || host[0] == '-' ||
 		strspn(place->host, LETTERS "-_.@") != host_len))
-		return refuse(text, "the host or bucket name is not valid",
-		    errmsg);
+		return refuse("the host or bucket name is not valid", errmsg);
 	copy_path(path, place->path);
 	if (place->kind != LOCATION_STORE && place->path[1] == '\0')
-		return refuse(text, "the root directory cannot be used",
-		    errmsg);
+		return refuse("the root directory cannot be used", errmsg);
 	return 0;
 }
 

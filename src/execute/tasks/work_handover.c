@@ -10,9 +10,11 @@
 
 #include <unistd.h>
 
+#include "host/postgres_setting.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
+#include "lib/harmless.h"
 #include "lib/log.h"
 #include "postgres/postgres_agent_access.h"
 #include "postgres/postgres_alone.h"
@@ -166,13 +168,17 @@ give_files(const struct postgres *pg, const struct give_work *give,
     char *errmsg)
 {
 	struct postgres_plain plain = { "", "" };
+	char command[POSTGRES_VALUE_MAX];
 
+	(void)postgres_find_setting(pg->owned_file, "archive_command", NULL,
+	    command, sizeof(command));
 	/*
 	 * After a failed start, the primary may have been started as a standby.
 	 */
 	if ((give->leads && postgres_set_standby(pg, false, errmsg) != 0) ||
 	    postgres_make_plain(pg, &plain, errmsg) != 0)
 		return -1;
+	harmless_output(plain.changes, command);
 	log_info("adopt", "PostgreSQL was handed back: %s", plain.changes);
 	if (!give->leads && plain.slots[0] != '\0')
 		log_warning("adopt",
