@@ -59,7 +59,9 @@ $t->sql('n1', 'CREATE DATABASE shop', q{ALTER DATABASE shop SET work_mem = '7MB'
 is(shop(q{CREATE TABLE orders (id serial PRIMARY KEY, note text);
     INSERT INTO orders (note) SELECT 'old' || md5(n::text) FROM generate_series(1, 100000) n;
     CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.note = 1; RETURN NEW; END';
-    CREATE TRIGGER stamp BEFORE INSERT ON orders FOR EACH ROW EXECUTE FUNCTION stamp()}), '', 'a table');
+    CREATE TRIGGER stamp BEFORE INSERT ON orders FOR EACH ROW EXECUTE FUNCTION stamp();
+    CREATE TABLE days (n int PRIMARY KEY) PARTITION BY LIST (n); CREATE TABLE day1 PARTITION OF days DEFAULT;
+    INSERT INTO days VALUES (1)}), '', 'a table');
 $t->done('... is backed up', qw(backup setup), $t->scratch('repository'), qw(--test off --yes));
 $t->done('... and restored as a copy', qw(restore --to latest));
 $copy = $t->ctl_json('restore')->{data}{conninfo};
@@ -99,6 +101,14 @@ is(shop('SELECT count(note) FROM orders'), 0, '... which gets no rows');
 shop('DROP TABLE orders');
 is(type($dropped), '0  ', 'otherwise the recipe succeeds');
 is_whole();
+
+my ($sections) = Manual::section('failover-backup.7', 'Partitioned tables') =~ /`(--section[^`]*)`/;
+for my $case ([ 'days', '-t days -t day1' ], [ 'day1', "-t day1 $sections" ]) {
+	shop("DROP TABLE $case->[0]");
+	is(type($dropped =~ s/-t orders/$case->[1]/r), '0  ', "the recipe succeeds with $case->[1]");
+	is(shop(q{SELECT n, indisvalid FROM days, pg_index WHERE indrelid = 'days'::regclass}), '1|t',
+	    '... and the partitioned table has its row and its key');
+}
 
 $t->sql('n1', 'DROP DATABASE shop WITH (FORCE)');
 meets(qr/"shop" does not exist/, 2);
