@@ -31,6 +31,7 @@ struct files {
 	bool some_observed; /* some members are not adopted yet */
 	bool copies_slots;  /* copy_logical_slots is on */
 	char self_name[NAME_MAX_LEN + 1];
+	bool is_starting;
 	char link_address[POSTGRES_ADDRESS_MAX]; /* for postgres_listen() */
 	/* the server is being started as a standby */
 	bool standby;

@@ -211,7 +211,7 @@ bool	peers_is_up(const struct peers *peers, const char *node);
 bool	peers_comes_from(const struct peers *peers, const char *node,
 	    char *number, size_t size);
 /*
- * This host's address in a link to a member, or "".  A link that the member has
+ * This host's network address in a link to a member, or "".  A link that the member has
  * opened is preferred: it shows where the advertised address leads.
  */
 void	peers_own_address(const struct peers *peers, char *number, size_t size);

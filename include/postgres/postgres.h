@@ -207,7 +207,8 @@ bool	postgres_user_value(const struct postgres *pg, const char *name,
  * advertised: where the user has set nothing, on all addresses; else on what
  * this host has of his list, and the advertised address.  If that is forwarded
  * to this host, and nothing of the list is on a network, link_address stands
- * for it: this host's end of a connection between agents, or NULL or "".
+ * for it: this host's end of a connection between agents, or "".  It is NULL
+ * unless the server is about to start.
  * [worker]: names are looked up, unless owned.conf has the answer.
  */
 #define POSTGRES_LISTEN_MAX	1024
@@ -222,6 +223,8 @@ struct postgres_listen {
 					 * "" = of nothing */
 	char found[POSTGRES_ADDRESS_MAX];	/* where other nodes reach it,
 						 * or last did; or "" */
+	bool is_advertised;		/* found is not merely where the
+					 * advertised address leads */
 	bool is_unreachable;		/* the host has no such address now */
 	bool awaits_advertised;		/* the list names it, and the host
 					 * lacks it */
@@ -235,6 +238,13 @@ void	postgres_listen(const struct postgres *pg, const char *link_address,
  */
 int	postgres_check_listen(const struct postgres *pg,
 	    const char *link_address, bool is_alone, char *errmsg);
+
+/*
+ * Finds a list that a release up to 0.4.0 has removed from postgresql.auto.conf
+ * and kept in owned.conf.  [worker]
+ */
+bool	postgres_find_removed_listen(const struct postgres *pg, char *list,
+	    size_t size);
 
 /* Does this host have any address of that listen_addresses?  [worker] */
 bool	postgres_can_listen(const char *list);

@@ -76,6 +76,24 @@ for my $case ([ "localhost,$private", $private ], [ 'localhost', $private ],
 	rejoins($wanted, 'with the address');
 }
 
+set_list($private);
+is(($t->ctl(qw(restart n2 --yes)))[0], 0, 'a list that works');
+$t->wait_until(sub { $t->ctl('check'); slurp($n2->state_dir . '/kept.conf') =~ /^listen_addresses = '\Q$private\E'/m },
+    60, 'the last working configuration');
+power_off();
+set_list("$private\n#");
+$n2->start;
+$t->wait_until(sub { listeners() ne '' }, 60, 'the start');
+is(listeners(), $private, '... stays in force if an error in the file hides it');
+set_list($private);
+
+$t->sql('n1', "ALTER SYSTEM SET listen_addresses = 'localhost'");
+is(($t->ctl(qw(restart n1 --yes)))[0], 0, 'the primary has a list from ALTER SYSTEM');
+like(slurp($t->node('n1')->data_dir . '/postgresql.auto.conf'), qr/^listen_addresses = 'localhost'$/m,
+    '... which stays where a clone gets it');
+is($t->sql('n1', 'SHOW listen_addresses'), 'localhost,' . $t->node('n1')->address, '... and is completed');
+$t->wait_healthy;
+
 # The host has another node's list, and never the address that it advertises.
 power_off();
 set_list('localhost,' . $t->node('n1')->address);

@@ -571,10 +571,21 @@ listens(struct postgres *pg, const char *host, const char *config)
 	return list;
 }
 
+static const char *
+last_of(const struct arguments *argv)
+{
+	size_t count = 0;
+
+	while (argv->argv[count + 1] != NULL)
+		count++;
+	return argv->argv[count];
+}
+
 /* 192.0.2.0/24 is nobody's; all of 127.0.0.0/8 is this host's. */
 static void
 test_listen(void)
 {
+	static struct arguments argv;
 	struct postgres pg;
 
 	reset_scratch();
@@ -609,15 +620,18 @@ test_listen(void)
 	/* postgresql.auto.conf is read last. */
 	put("data/postgresql.auto.conf", "listen_addresses = '127.0.0.7'\n");
 	is_text(listens(&pg, "127.0.0.7", ""), "-", "ALTER SYSTEM counts");
-	ok(!postgres_defeats_owned(&pg, "listen_addresses", "127.0.0.7"),
-	    "... and stays when it will do");
+	ok(postgres_start_argv(&pg, &argv, errmsg) == 0 &&
+	    strstr(last_of(&argv), "listen") == NULL, "... as it is");
 	is_text(listens(&pg, "127.0.0.8", ""), "127.0.0.7,127.0.0.8",
 	    "... else it is added to");
-	ok(postgres_defeats_owned(&pg, "listen_addresses", "127.0.0.7"),
-	    "... and taken out there");
+	ok(!postgres_defeats_owned(&pg, "listen_addresses", "127.0.0.7"),
+	    "... but stays in its file");
+	is_int(postgres_start_argv(&pg, &argv, errmsg), 0, "a start");
+	is_text(last_of(&argv), "listen_addresses=127.0.0.7,127.0.0.8",
+	    "... overrides it");
 	put("data/postgresql.auto.conf", "");
-	is_text(listens(&pg, "127.0.0.8", ""), "127.0.0.7,127.0.0.8",
-	    "which does not widen it");
+	is_text(listens(&pg, "127.0.0.8", "listen_addresses = '127.0.0.8'\n"),
+	    "-", "ALTER SYSTEM RESET counts");
 	put("data/postgresql.auto.conf", "listen_addresses = '*'\n");
 	is_text(listens(&pg, "127.0.0.8", ""), "-",
 	    "a new ALTER SYSTEM counts again");
@@ -633,8 +647,10 @@ test_listen(void)
 	put("state/owned.conf", "failoverd.listen_addresses = "
 	    "'127.0.0.5 127.0.0.1'\nlisten_addresses = '127.0.0.1,192.0.2.9'"
 	    "\n");
+	link_address = "";
 	is_text(listens(&pg, "127.0.0.5", NULL), "127.0.0.1,127.0.0.5",
-	    "unless the host has another address by now");
+	    "a start finds that the host has another address by now");
+	link_address = NULL;
 }
 
 /* What owned.conf then has, and whether PostgreSQL may start. */
@@ -654,11 +670,20 @@ test_missing_address(void)
 		    "failoverd.listen_found = '192.0.2.9'\n", "127.0.0.5", "-",
 		    0, 0 },
 		{ "... and had been added", "192.0.2.9", LIST("127.0.0.1"),
-		    MARK("192.0.2.9 127.0.0.1") LIST("127.0.0.1,192.0.2.9"),
+		    MARK("192.0.2.9 127.0.0.1") LIST("127.0.0.1,192.0.2.9")
+		    "failoverd.listen_found = '192.0.2.9'\n",
 		    "127.0.0.5", "127.0.0.1,192.0.2.9", 0, 0 },
 		{ "a forwarded address", "192.0.2.9",
 		    LIST("127.0.0.1,192.0.2.1"), "", "127.0.0.5",
 		    "127.0.0.1,127.0.0.5", 1, 1 },
+		{ "... that now leads to another", "192.0.2.9",
+		    LIST("127.0.0.1"), MARK("192.0.2.9 127.0.0.1")
+		    LIST("127.0.0.1,192.0.2.8"), "127.0.0.5",
+		    "127.0.0.1,127.0.0.5", 1, 1 },
+		{ "... or has become this host's", "127.0.0.7",
+		    LIST("127.0.0.1"), MARK("127.0.0.7 127.0.0.1")
+		    LIST("127.0.0.1,127.0.0.5"), "127.0.0.5",
+		    "127.0.0.1,127.0.0.7", 1, 1 },
 		{ "... before any agent has connected", "192.0.2.9",
 		    LIST("127.0.0.1"), "", "", "-", 0, 1 },
 		{ "... with a list that will do", "192.0.2.9", LIST("0.0.0.0"),
@@ -673,6 +698,8 @@ test_missing_address(void)
 		    MARK("ALTER SYSTEM: 192.0.2.9 ") LIST("*"), "", "", 0, 1 },
 	};
 	struct postgres pg;
+	char changes[1024];
+	bool taken;
 
 	fake(&pg, 15);
 	snprintf(pg.owned_file, sizeof(pg.owned_file), "%s",
@@ -690,6 +717,16 @@ test_missing_address(void)
 		is_int(postgres_check_listen(&pg, "", true, errmsg) == 0,
 		    cases[i].starts_alone, "... and that of a single server");
 	}
+	put("data/postgresql.conf", "work_mem = 4MB\n");
+	put("data/postgresql.auto.conf", "work_mem = 5MB\n");
+	put("state/owned.conf",
+	    MARK("ALTER SYSTEM: 127.0.0.7 127.0.0.1") LIST("127.0.0.1,127.0.0.7"));
+	is_int(postgres_take_back(&pg, true, changes, sizeof(changes), &taken,
+	    errmsg), 0, "the files are prepared for a start");
+	ok(postgres_find_setting(at("data/postgresql.auto.conf"),
+	    "listen_addresses", NULL, changes, sizeof(changes)) &&
+	    strcmp(changes, "127.0.0.1") == 0,
+	    "... which puts back what 0.4.0 has removed");
 }
 
 /* --- pg_hba.conf ---------------------------------------------------------- */

@@ -114,7 +114,6 @@ start_fill(struct work *work, struct files *files, uint32_t upstream_id,
 	files->apply_delay_ms = self != NULL ? self->apply_delay_ms : 0;
 	memcpy(files->self_name, ex->local->conf.node,
 	    sizeof(files->self_name));
-	fill_link_address(ex, files);
 	files->member_count = state_data_members(&ex->local->state);
 	files->some_observed = state_watched_members(&ex->local->state) > 0;
 	files->copies_slots = ex->local->state.settings.copy_logical_slots;
@@ -357,6 +356,8 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	if (wal_check_awaits_link(ex->server, &ex->order))
 		upstream_id = 0;
 	start_fill(&start->work, &start->files, upstream_id, ssn);
+	start->files.is_starting = true;
+	fill_link_address(ex, &start->files);
 	start->files.standby = start->files.new_timeline = standby;
 	start->work.outlasts_order = true;
 	start->drops_slots = drops_slots;

@@ -23,6 +23,7 @@
 #include "core/texts.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
+#include "lib/ip_address.h"
 #include "lib/log.h"
 #include "net/wire.h"
 
@@ -814,22 +815,25 @@ peers_own_address(const struct peers *peers, char *number, size_t size)
 {
 	number[0] = '\0';
 	for (struct link *link = peers->links; link != NULL; link = link->next) {
+		char text[PEER_HOST_SIZE], *bare = text;
 		struct sockaddr_storage own;
 		int len = sizeof(own);
 
 		/* A member may yet refuse a call from the wrong address. */
-		if (link->state == LINK_UP && link->hello.member_id != 0 &&
-		    (!link->dialled ||
-		    (number[0] == '\0' && dial_was_steady(link))) &&
+		if (link->state != LINK_UP || link->hello.member_id == 0 ||
+		    (link->dialled &&
+		    (number[0] != '\0' || !dial_was_steady(link))) ||
 		    uv_tcp_getsockname(&link->tcp, (struct sockaddr *)&own,
-		    &len) == 0)
-			(void)getnameinfo((struct sockaddr *)&own,
-			    (socklen_t)len, number, (socklen_t)size, NULL, 0,
-			    NI_NUMERICHOST);
+		    &len) != 0 || getnameinfo((struct sockaddr *)&own,
+		    (socklen_t)len, text, sizeof(text), NULL, 0,
+		    NI_NUMERICHOST) != 0)
+			continue;
+		/* A listener for both families spells IPv4 like this. */
+		if (strchr(text, '.') != NULL)
+			(void)text_skip(&bare, "::ffff:");
+		if (!ip_is_loopback(bare))
+			snprintf(number, size, "%s", bare);
 	}
-	/* A listener for both families spells an IPv4 address like this. */
-	if (strncmp(number, "::ffff:", 7) == 0 && strchr(number, '.') != NULL)
-		memmove(number, number + 7, strlen(number + 7) + 1);
 }
 
 void

@@ -468,6 +468,22 @@ add_floors(const struct postgres *pg, struct arguments *argv,
 	}
 }
 
+/* A list from ALTER SYSTEM stays in its file, so that clones get it too. */
+static void
+add_listen(const struct postgres *pg, struct arguments *argv,
+    const char *auto_conf)
+{
+	char list[POSTGRES_LISTEN_MAX] = "";
+
+	if (pg->portless || (postgres_find_setting(auto_conf,
+	    "listen_addresses", NULL, list, sizeof(list)) &&
+	    postgres_find_setting(pg->owned_file, "listen_addresses", NULL,
+	    list, sizeof(list)))) {
+		ARGUMENTS_ADD(argv, "-c");
+		arguments_format(argv, "listen_addresses=%s", list);
+	}
+}
+
 /* Until the next start: the user's log as well, and more in it. */
 static void
 add_examination(const struct postgres *pg, struct arguments *argv)
@@ -495,8 +511,7 @@ postgres_start_argv(const struct postgres *pg, struct arguments *argv,
 	    pg->data_dir, "-c", PATH_FORMAT("config_file=%s", pg->config_file),
 	    "-c", PATH_FORMAT("hba_file=%s", pg->hba_file));
 	add_floors(pg, argv, PATH_JOIN(pg->data_dir, "postgresql.auto.conf"));
-	if (pg->portless)
-		ARGUMENTS_ADD(argv, "-c", "listen_addresses=");
+	add_listen(pg, argv, PATH_JOIN(pg->data_dir, "postgresql.auto.conf"));
 	if (pg->examined)
 		add_examination(pg, argv);
 	return 0;

@@ -76,7 +76,7 @@ work_write_files(const struct postgres *pg, const struct files *files,
 	owned.upstream_host = files->host;
 	owned.upstream_address = files->number;
 	owned.upstream_port = files->port;
-	owned.link_address = files->link_address;
+	owned.link_address = files->is_starting ? files->link_address : NULL;
 	owned.slot_name = files->slot;
 	owned.apply_delay_ms = files->apply_delay_ms;
 	owned.synchronous_standby_names = files->sync_text;

@@ -224,6 +224,7 @@ take_auto_conf(void *arg, const char *text, struct text_buffer *out)
 {
 	struct changes *changes = arg;
 	const bool running = postgres_is_running(changes->pg, NULL);
+	char list[POSTGRES_LISTEN_MAX];
 
 	CONFIG_EACH_LINE(line, text) {
 		const bool defeats = postgres_defeats_owned(changes->pg,
@@ -238,6 +239,13 @@ take_auto_conf(void *arg, const char *text, struct text_buffer *out)
 			    "is removed, until failoverctl detach" :
 			    running ? "overrides failoverd's value; run ALTER "
 			    "SYSTEM RESET" : "is removed");
+	}
+	if (!running && !config_line_find(text, "listen_addresses", NULL) &&
+	    postgres_find_removed_listen(changes->pg, list, sizeof(list))) {
+		text_end_line(out);
+		postgres_put_setting(out, "listen_addresses", list);
+		changes_add(changes, "%s: setting \"listen_addresses\" is put "
+		    "back", changes->path);
 	}
 	return 0;
 }

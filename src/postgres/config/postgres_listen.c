@@ -22,10 +22,12 @@
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/fail.h"
+#include "postgres/postgres_fallback.h"
 
 #define NUMBERS_MAX 8
+#define TEST_MS	    5000
 #define EVERYWHERE  "*"
-/* prefix in POSTGRES_LISTEN_MARK if the list came from ALTER SYSTEM */
+/* prefix in POSTGRES_LISTEN_MARK of a list that belongs in postgresql.auto.conf */
 #define ALTERED "ALTER SYSTEM: "
 
 /* The IP addresses that a host name resolves to on this host. */
@@ -133,7 +135,9 @@ struct listen_coverage {
 	bool covered[NUMBERS_MAX];
 	/* some entry is an advertised address that this host lacks */
 	bool awaits_advertised;
-	/* an entry that covers an advertised address, or else any on a network */
+	/* some entry is reachable from other hosts */
+	bool is_reachable;
+	/* an entry that covers an advertised address */
 	char found[POSTGRES_ADDRESS_MAX];
 	/* the entries that this host can bind */
 	char kept[POSTGRES_LISTEN_MAX];
@@ -142,16 +146,16 @@ struct listen_coverage {
 static void
 judge_local(struct listen_coverage *j, const struct sockaddr_storage *number)
 {
-	bool is_better = j->found[0] == '\0' && !is_loopback(number);
+	j->is_reachable = j->is_reachable || !is_loopback(number);
+	for (unsigned k = 0; k < j->advertised.count; k++) {
+		const struct sockaddr_storage *one = &j->advertised.address[k];
 
-	for (unsigned k = 0; k < j->advertised.count; k++)
-		if (is_same_number(number, &j->advertised.address[k]) ||
-		    (is_any(number) &&
-			number->ss_family ==
-			    j->advertised.address[k].ss_family))
-			is_better = j->covered[k] = true;
-	if (is_better)
-		number_text(number, j->found, sizeof(j->found));
+		if (is_same_number(number, one) ||
+		    (is_any(number) && number->ss_family == one->ss_family)) {
+			j->covered[k] = true;
+			number_text(number, j->found, sizeof(j->found));
+		}
+	}
 }
 
 static void
@@ -216,7 +220,7 @@ make_list(const char *host, struct postgres_listen *listen)
 	listen->awaits_advertised = j.awaits_advertised;
 	/* Another address of the list does not replace one that is missing. */
 	if (j.advertised.count == 0 &&
-	    (j.found[0] == '\0' || listen->found[0] != '\0'))
+	    (!j.is_reachable || listen->found[0] != '\0'))
 		return false;
 	for (unsigned i = 0; i < j.advertised.count; i++) {
 		if (j.covered[i])
@@ -228,6 +232,7 @@ make_list(const char *host, struct postgres_listen *listen)
 	snprintf(listen->list, sizeof(listen->list), "%s",
 	    complete ? "" : j.kept);
 	memcpy(listen->found, j.found, sizeof(listen->found));
+	listen->is_advertised = j.advertised.count > 0;
 	return true;
 }
 
@@ -257,11 +262,10 @@ is_still_there(const char *address)
 }
 
 /*
- * Takes the result in owned.conf if it was computed from the same input.  A new
- * list would not take effect while the server runs, and a failover must not
- * wait for name lookups.
+ * Takes the result in owned.conf, and returns true if that was computed from the
+ * same input.
  */
-static void
+static bool
 recall(const struct postgres *pg, struct postgres_listen *listen)
 {
 	char stored[POSTGRES_LISTEN_MAX];
@@ -270,31 +274,28 @@ recall(const struct postgres *pg, struct postgres_listen *listen)
 	if (!postgres_find_setting(pg->owned_file, POSTGRES_LISTEN_MARK, NULL,
 		stored, sizeof(stored)) ||
 	    strcmp(stored, listen->mark) != 0)
-		return;
-	postgres_find_setting(pg->owned_file, POSTGRES_LISTEN_FOUND, NULL,
-	    listen->found, sizeof(listen->found));
-	/* A file of version 0.4.0 may have all addresses in place of the list. */
+		return false;
+	listen->is_advertised = postgres_find_setting(pg->owned_file,
+	    POSTGRES_LISTEN_FOUND, NULL, listen->found, sizeof(listen->found));
 	if (!postgres_find_setting(pg->owned_file, "listen_addresses", NULL,
 		stored, sizeof(stored)) ||
-	    strcmp(stored, EVERYWHERE) == 0 ||
 	    strcmp(stored, listen->users) == 0)
-		return;
+		return true;
+	/* A file of version 0.4.0 may have all addresses in place of the list. */
+	if (strcmp(stored, EVERYWHERE) == 0)
+		return false;
 	memcpy(listen->list, stored, sizeof(listen->list));
 	/* An address that was added is the last one. */
 	last = strrchr(stored, ',');
 	shorten_copy(listen->found, sizeof(listen->found),
 	    last != NULL ? last + 1 : stored);
+	return true;
 }
 
 /* ---- the user's setting ---- */
 
-/*
- * Recovers a listen_addresses that the user had set with ALTER SYSTEM.  An
- * insufficient value is removed from postgresql.auto.conf, where it would
- * override owned.conf, and is kept in POSTGRES_LISTEN_MARK from then on.
- */
-static bool
-recall_altered(const struct postgres *pg, char *list, size_t size)
+bool
+postgres_find_removed_listen(const struct postgres *pg, char *list, size_t size)
 {
 	char mark[POSTGRES_LISTEN_MAX], ours[POSTGRES_LISTEN_MAX];
 	const char *at;
@@ -310,9 +311,25 @@ recall_altered(const struct postgres *pg, char *list, size_t size)
 	return at != NULL;
 }
 
+/* A setting that an error in the files hides has not been removed by the user. */
+static bool
+find_kept(const struct postgres *pg, char *list, size_t size)
+{
+	char errmsg[ERRMSG_MAX];
+
+	return (postgres_find_setting(PATH_JOIN(pg->state_dir,
+					  POSTGRES_KEPT_AUTO),
+		    "listen_addresses", NULL, list, size) ||
+		   postgres_find_setting(PATH_JOIN(pg->state_dir,
+					     POSTGRES_KEPT_CONF),
+		       "listen_addresses", pg->owned_file, list, size)) &&
+	    strcmp(list, EVERYWHERE) != 0 &&
+	    postgres_test_conf(pg, pg->config_file, TEST_MS, errmsg) != 0;
+}
+
 /*
  * Finds the user's listen_addresses; returns false if it is not set.  *source
- * becomes ALTERED if the value came from ALTER SYSTEM, otherwise "".
+ * becomes ALTERED if only the mark has the value, otherwise "".
  */
 static bool
 find_users(const struct postgres *pg, const char **source,
@@ -322,22 +339,21 @@ find_users(const struct postgres *pg, const char **source,
 	const size_t size = sizeof(listen->users);
 
 	*source = "";
-	listen->is_only_ours = true;
-	if (pg->listen_addresses[0] != '\0') {
+	if (pg->listen_addresses[0] != '\0')
 		snprintf(list, size, "%s", pg->listen_addresses);
+	else if (postgres_find_setting(PATH_JOIN(pg->data_dir,
+					   POSTGRES_AUTO_CONF),
+		     "listen_addresses", NULL, list, size))
 		return true;
-	}
-	*source = ALTERED;
-	listen->is_only_ours =
-	    !postgres_find_setting(PATH_JOIN(pg->data_dir,
-				       "postgresql.auto.conf"),
-		"listen_addresses", NULL, list, size);
-	if (!listen->is_only_ours || recall_altered(pg, list, size))
+	else if (postgres_find_removed_listen(pg, list, size))
+		*source = ALTERED;
+	else if (postgres_find_setting(pg->config_file, "listen_addresses",
+		     pg->owned_file, list, size))
 		return true;
-	*source = "";
-	listen->is_only_ours = false;
-	return postgres_find_setting(pg->config_file, "listen_addresses",
-	    pg->owned_file, list, size);
+	else if (!find_kept(pg, list, size))
+		return false;
+	listen->is_only_ours = true;
+	return true;
 }
 
 static bool
@@ -351,6 +367,18 @@ has_everywhere(const char *list)
 	return false;
 }
 
+static bool
+find_forwarded(const char *link_address, struct postgres_listen *listen)
+{
+	if (listen->found[0] != '\0' && is_still_there(listen->found))
+		return true;
+	if (link_address == NULL || link_address[0] == '\0' ||
+	    !make_list(link_address, listen))
+		return false;
+	listen->is_advertised = false;
+	return true;
+}
+
 void
 postgres_listen(const struct postgres *pg, const char *link_address,
     struct postgres_listen *listen)
@@ -359,6 +387,7 @@ postgres_listen(const struct postgres *pg, const char *link_address,
 
 	memset(listen, 0, sizeof(*listen));
 	if (!find_users(pg, &source, listen)) {
+		listen->users[0] = '\0';
 		snprintf(listen->list, sizeof(listen->list), EVERYWHERE);
 		return;
 	}
@@ -366,17 +395,19 @@ postgres_listen(const struct postgres *pg, const char *link_address,
 		return;
 	snprintf(listen->mark, sizeof(listen->mark), "%s%s %s", source,
 	    pg->host, listen->users);
-	recall(pg, listen);
-	if ((listen->found[0] != '\0' && is_still_there(listen->found)) ||
-	    make_list(pg->host, listen))
+	/* A failover must not wait for name lookups. */
+	if (recall(pg, listen) &&
+	    (listen->is_advertised ? is_still_there(listen->found) :
+				     link_address == NULL))
+		return;
+	if (make_list(pg->host, listen))
 		return;
 	/*
-	 * An advertised address that the host has never had is forwarded to it.  One
-	 * that it has had, or that the list names, is only late.
+	 * An advertised address that the host has had, or that the list names, is
+	 * only late.  Any other is forwarded to it.
 	 */
-	listen->is_unreachable = listen->found[0] != '\0' ||
-	    listen->awaits_advertised || link_address == NULL ||
-	    link_address[0] == '\0' || !make_list(link_address, listen);
+	listen->is_unreachable = listen->is_advertised ||
+	    listen->awaits_advertised || !find_forwarded(link_address, listen);
 }
 
 int

@@ -95,7 +95,7 @@ beats_alter_system(const struct postgres *pg, const struct texts *texts,
     const char *name, const char *users, bool *removed)
 {
 	*removed = texts->predicted && postgres_defeats_owned(pg, name, users);
-	return *removed ||
+	return *removed || strcmp(name, "listen_addresses") == 0 ||
 	    (strncmp(name, "max_", 4) == 0 &&
 		strcmp(name, "max_slot_wal_keep_size") != 0);
 }

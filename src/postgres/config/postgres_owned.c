@@ -141,7 +141,6 @@ postgres_defeats_owned(const struct postgres *pg, const char *name,
     const char *value)
 {
 	const struct owned_setting *setting = find_owned(name);
-	char ours[2];
 
 	if (setting == NULL || setting->ownership == USERS)
 		return false;
@@ -150,17 +149,15 @@ postgres_defeats_owned(const struct postgres *pg, const char *name,
 		    strcmp(setting->name, "wal_keep_size") == 0 ? WAL_KEEP_MB :
 								  SENDERS_MIN);
 	/*
-	 * failoverd sets listen_addresses and unix_socket_directories only when
-	 * necessary.  The archive settings and hba_file may stay in
-	 * postgresql.auto.conf for now.
+	 * failoverd sets unix_socket_directories only when necessary.  The
+	 * command line overrides listen_addresses and hba_file, and the archive
+	 * settings may stay in postgresql.auto.conf for now.
 	 */
-	if (strcmp(setting->name, "listen_addresses") == 0)
-		return postgres_find_setting(pg->owned_file, setting->name,
-		    NULL, ours, sizeof(ours));
 	if (strcmp(setting->name, "unix_socket_directories") == 0)
 		return pg->socket_dir[0] != '\0';
 	return strcmp(setting->name, "archive_command") != 0 &&
 	    strcmp(setting->name, "archive_library") != 0 &&
+	    strcmp(setting->name, "listen_addresses") != 0 &&
 	    strcmp(setting->name, "hba_file") != 0;
 }
 
@@ -473,7 +470,7 @@ put_listen(struct text_buffer *out, const struct postgres *pg,
 	postgres_listen(pg, owned->link_address, &listen);
 	if (listen.mark[0] != '\0')
 		postgres_put_setting(out, POSTGRES_LISTEN_MARK, listen.mark);
-	if (listen.found[0] != '\0')
+	if (listen.is_advertised)
 		postgres_put_setting(out, POSTGRES_LISTEN_FOUND, listen.found);
 	if (listen.list[0] != '\0' || listen.is_only_ours)
 		postgres_put_setting(out, "listen_addresses",
