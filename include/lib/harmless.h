@@ -15,7 +15,7 @@
 
 #define HARMLESS_HIDDEN "[secret]"
 /* A longer result is cut. */
-#define HARMLESS_SIZE (2 * SETTING_LINE_MAX)
+#define HARMLESS_SIZE ((size_t)2 * SETTING_LINE_MAX)
 
 /*
  * Returns a command or a connection string with HARMLESS_HIDDEN in place of each run

@@ -339,21 +339,24 @@ find_users(const struct postgres *pg, const char **source,
 	const size_t size = sizeof(listen->users);
 
 	*source = "";
-	if (pg->listen_addresses[0] != '\0')
+	if (pg->listen_addresses[0] != '\0') {
 		snprintf(list, size, "%s", pg->listen_addresses);
-	else if (postgres_find_setting(PATH_JOIN(pg->data_dir,
-					   POSTGRES_AUTO_CONF),
-		     "listen_addresses", NULL, list, size))
+		listen->is_only_ours = true;
 		return true;
-	else if (postgres_find_removed_listen(pg, list, size))
+	}
+	if (postgres_find_setting(PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF),
+		"listen_addresses", NULL, list, size))
+		return true;
+	if (postgres_find_removed_listen(pg, list, size)) {
 		*source = ALTERED;
-	else if (postgres_find_setting(pg->config_file, "listen_addresses",
-		     pg->owned_file, list, size))
+		listen->is_only_ours = true;
 		return true;
-	else if (!find_kept(pg, list, size))
-		return false;
-	listen->is_only_ours = true;
-	return true;
+	}
+	if (postgres_find_setting(pg->config_file, "listen_addresses",
+		pg->owned_file, list, size))
+		return true;
+	listen->is_only_ours = find_kept(pg, list, size);
+	return listen->is_only_ours;
 }
 
 static bool
