@@ -163,6 +163,13 @@ my $silent = (grep { $_ ne $second && $_ ne $before->{primary} } @names)[0];
 my $bundle = $t->scratch('bundle.tar');
 ($exit, $out, $err) = $t->node($second)->ctl('support-bundle', '-o', $bundle);
 is($exit, 0, 'support-bundle') or diag($err);
+for my $path (values %log) {
+	my $clean = slurp($path) =~ s/^somebody wrote .* here\n//mgr;
+
+	open $file, '>', $path or die "$path: $!\n";
+	print $file $clean;
+	close $file;
+}
 like($out, qr/^(\d+) secrets were removed/m, 'it says what it took out');
 is($err, '', 'no node is missing');
 my $all = slurp($bundle);

@@ -26,12 +26,12 @@
 
 /* The agent logs what this program prints, so the command's secrets are left out. */
 static int
-run_shell(const char *command, const char *directory)
+run_shell(const struct rewind *rewind, const char *command)
 {
 	const char *const argv[] = { "/bin/sh", "-c", command, NULL };
 	const int fd = memfd_create("output", MFD_CLOEXEC);
 	const struct child_process shell = { .argv = argv,
-		.directory = directory,
+		.directory = rewind->copy->data_dir,
 		.fds = { -1, fd, fd },
 		.dies_with_caller = true };
 	char ignored[ERRMSG_MAX];
@@ -39,7 +39,7 @@ run_shell(const char *command, const char *directory)
 	char *output = child_read_output(fd, 0, SIZE_MAX);
 
 	if (output != NULL) {
-		harmless_output(output, command);
+		harmless_output(output, rewind->restore_command);
 		fputs(output, stderr);
 	}
 	free(output);
@@ -62,7 +62,7 @@ run_restore_command(const struct rewind *rewind, const char *name)
 	    !archive_fill_in(rewind->restore_command, relative, name, command,
 		sizeof(command)))
 		return;
-	if (run_shell(command, rewind->copy->data_dir) != 0)
+	if (run_shell(rewind, command) != 0)
 		(void)unlink(PATH_JOIN(rewind->copy->data_dir, relative));
 }
 
