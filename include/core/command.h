@@ -323,9 +323,12 @@ int command_decode_at(struct command *command, uint32_t known,
     struct reader *reader);
 /* Returns the format level that the cluster needs for this command. */
 uint32_t command_level(const struct command *command);
-/* Makes the command change one setting to its value in `wanted`. */
+/*
+ * Makes the command change one setting towards its value in `wanted`.  A setting
+ * with "auto" can take two commands.
+ */
 void command_set_setting(struct command *command, const struct setting_row *row,
-    const struct settings *wanted);
+    const struct settings *now, const struct settings *wanted);
 /* Puts all settings into a CMD_BOOTSTRAP, and extra unless it is NULL or empty. */
 void command_set_settings(struct command *command,
     const struct settings *settings, const struct section_row *extra);

@@ -65,16 +65,18 @@ enum {
 	X(NUMBER, clone_command_timeout_ms, "clone_command_timeout", 1,        \
 	    MS(21600000, 1000, 604800000),                                     \
 	    "how long clone_command may take")                                 \
-	X(NUMBER, sync_standbys, "sync_standbys", 1, COUNT(1, 1, SYNC_MAX),    \
-	    "number of standbys that must acknowledge a commit")               \
+	X(NUMBER, sync_standbys, "sync_standbys", 1,                           \
+	    AUTO(sync_standbys_is_given, COUNT(1, 1, SYNC_MAX)),               \
+	    "number of standbys that must acknowledge a commit, or auto")      \
 	X(NUMBER, pause_wait_ms, "pause_wait", 1, MS(5000, 0, 600000),         \
 	    "how long a switchover waits for poolers to be paused")            \
 	X(NUMBER, on_crash, "on_crash", 1,                                     \
 	    WORDS(0, "auto", "restart", "failover"),                           \
 	    "auto, restart or failover: action on a crash of the primary")     \
 	X(NUMBER, durability, "durability", 1,                                 \
-	    WORDS(1, "required", "preferred", "async"),                        \
-	    "required, preferred or async")                                    \
+	    AUTO(durability_is_given,                                          \
+		WORDS(1, "required", "preferred", "async")),                   \
+	    "auto, required, preferred or async")                              \
 	X(NUMBER, failover_wait, "failover_wait", 1,                           \
 	    WORDS(0, "seal", "lease"),                                         \
 	    "seal or lease: lease also waits for the old lease to expire")     \
@@ -184,6 +186,8 @@ struct settings {
 #undef X
 	struct replication_tls tls;
 	uint8_t sync_site; /* enum sync_site */
+	/* Without these the default stands for "auto"; see durability.h. */
+	bool durability_is_given, sync_standbys_is_given;
 };
 
 enum durability {
@@ -213,6 +217,12 @@ struct setting_row {
 	bool is_command;
 	const char *unit; /* "ms", "bytes" or ""; NULL for a text */
 	int64_t def, min, max;
+	/*
+	 * If this is not 0, the default stands for "auto" unless the bool at this
+	 * offset is true.  The setting's format level has no place for that bool,
+	 * so a row of SECTION_SETTINGS with the setting's name stores it.
+	 */
+	size_t given_offset;
 	const char *words[8]; /* the names of the values from 0 on, if any */
 	const char *escapes;  /* what may follow "%" in a shell command */
 	const char *unset;    /* what an empty text stands for, or NULL */
@@ -232,6 +242,14 @@ bool setting_is_keyed(const struct setting_row *row);
 /* Returns true if commands and JSON treat the setting as a text. */
 bool setting_is_line(const struct setting_row *row);
 bool setting_is_default(const struct setting_row *row,
+    const struct settings *settings);
+/* Returns true if the setting has the bool of given_offset, and that is set. */
+bool setting_is_given(const struct setting_row *row,
+    const struct settings *settings);
+void setting_mark_given(const struct setting_row *row,
+    struct settings *settings, bool is_given);
+/* Returns true if the value needs a row of SECTION_SETTINGS. */
+bool setting_needs_row(const struct setting_row *row,
     const struct settings *settings);
 bool setting_differs(const struct setting_row *row, const struct settings *a,
     const struct settings *b);

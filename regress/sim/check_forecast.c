@@ -188,6 +188,16 @@ is_as_good(const struct forecast *forecast, uint32_t before, uint32_t promoted)
 	    state_reign(sim.truth)->record.seal_ms >= STANDBY_WAIT_MS;
 }
 
+/* No forecast counts on a standby without its agent, which may yet reconnect. */
+static bool
+lists_unheard_standby(void)
+{
+	for (uint8_t i = 0; i < sim.truth->sync.count; i++)
+		if (!node_of(sim.truth->sync.names[i].member_id)->agent_up)
+			return true;
+	return false;
+}
+
 static void
 check_commits(const struct forecast *forecast)
 {
@@ -197,7 +207,8 @@ check_commits(const struct forecast *forecast)
 	sim.clients_rest = false;
 	while (!sim.failed && sim.now < end && sim.last_ack <= since)
 		run_ms(STEP_MS);
-	if ((sim.last_ack <= since) != forecast->commits_wait)
+	if ((sim.last_ack <= since) != forecast->commits_wait &&
+	    !(forecast->commits_wait && lists_unheard_standby()))
 		sim_fail("forecast", "commits were to %s, but they do not",
 		    forecast->commits_wait ? "wait" : "go on");
 }

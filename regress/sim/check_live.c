@@ -84,7 +84,7 @@ check_is_healthy(void)
 		return false;
 	sim.counts.stranded = stranded;
 	/* `required` waits for the standby that the operator must mend. */
-	if (stranded > 0 && sim.truth->settings.durability ==
+	if (stranded > 0 && durability_in_force(sim.truth) ==
 	    DURABILITY_REQUIRED)
 		return true;
 	if ((!sim.options.plain || sim.options.sites || sim.options.machines) &&

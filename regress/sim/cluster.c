@@ -62,6 +62,8 @@ apply_config(struct state *state, struct raft_config *config,
 static void
 choose_settings(struct settings *s)
 {
+	int durability;
+
 	settings_init(s);
 	if (sim.options.quick || sim_chance(700)) {
 		s->heartbeat_ms = 50;
@@ -76,10 +78,16 @@ choose_settings(struct settings *s)
 	s->clone_timeout_ms = 8000;
 	if (sim.options.archives)
 		strcpy(s->archive_command, "push %p");
-	s->durability = sim.options.durability >= 0 ?
-	    sim.options.durability : sim_chance(650) ?
-	    DURABILITY_PREFERRED : sim_chance(700) ? DURABILITY_REQUIRED :
-	    DURABILITY_ASYNC;
+	durability = sim.options.durability >= 0 ? sim.options.durability :
+	    !sim_chance(650) ? (sim_chance(700) ? DURABILITY_REQUIRED :
+	    DURABILITY_ASYNC) : sim.options.seed % 3 == 0 ?
+	    DURABILITY_PREFERRED : DURABILITY_AUTO;
+	if (durability != DURABILITY_AUTO) {
+		s->durability = durability;
+		s->durability_is_given = true;
+		s->sync_standbys_is_given = sim.options.durability >= 0 &&
+		    sim.options.nodes >= 5;
+	}
 	s->failover_wait = sim.options.failover_wait >= 0 ?
 	    sim.options.failover_wait : sim_chance(300);
 }
@@ -145,7 +153,7 @@ set_first_list(struct state *state)
 			list->names[list->count++].incarnation =
 			    state_member(state, i + 1)->incarnation;
 		}
-	list->k = (uint8_t)state->settings.sync_standbys;
+	list->k = durability_standbys_awaited(state, list->count);
 	if (list->count < list->k || state->settings.durability ==
 	    DURABILITY_ASYNC)
 		return;
@@ -230,6 +238,7 @@ cluster_found(void)
 	uint32_t count = sim.options.nodes, i, voters;
 	struct state *state = sim.truth;
 	struct raft_config config;
+	struct settings settings;
 	struct command c;
 
 	for (i = 0; i < count; i++)
@@ -248,7 +257,8 @@ cluster_found(void)
 	c.u.bootstrap.pg_major = 15;
 	c.u.bootstrap.timeline = 1;
 	name_member(&c.u.bootstrap.first, 1);
-	choose_settings(&c.u.bootstrap.settings);
+	choose_settings(&settings);
+	command_set_settings(&c, &settings, NULL);
 	apply_command(state, &c);
 	add_members(state);
 	apply_config(state, &config, count, voters);

@@ -232,7 +232,7 @@ replace_one(void)
 static bool
 is_expendable(const struct node *node)
 {
-	if (sim.truth->settings.durability == DURABILITY_REQUIRED &&
+	if (durability_in_force(sim.truth) == DURABILITY_REQUIRED &&
 	    sim.truth->sync.count <= sim.truth->sync.k)
 		return false;
 	/* On the way from one voter to three, the second one is needed. */

@@ -38,10 +38,12 @@
 #define STEPS_MAX     400
 #define HOST_SETS     256
 
-const struct pair_cluster pair_clusters[] = { { "three", 3, 0,
-						  DURABILITY_PREFERRED },
-	{ "witness", 3, 1, DURABILITY_PREFERRED },
-	{ "five", 5, 0, DURABILITY_REQUIRED }, { NULL, 0, 0, 0 } };
+const struct pair_cluster pair_clusters[] = {
+	{ "three", 3, 0, DURABILITY_AUTO },
+	{ "witness", 3, 1, DURABILITY_AUTO },
+	{ "five", 5, 0, DURABILITY_AUTO },
+	{ NULL, 0, 0, 0 },
+};
 
 /* What a child process tells its parent. */
 struct outcome {
@@ -307,6 +309,21 @@ stop_prevents_failover(void)
 	return loss_stops_writes(&in, &fault, true);
 }
 
+/* From three data nodes on, commits wait while no other node can take them. */
+static bool
+lacks_second_copy(void)
+{
+	for (uint32_t i = 0; i < sim.options.nodes; i++) {
+		const struct node *node = sim.nodes[i];
+		const struct member *member = member_of_node(node);
+
+		if (node != primary() && member != NULL && node->has_data &&
+		    (pair_is_usable(node) || member->maintenance_us != 0))
+			return false;
+	}
+	return !durability_lets_primary_go_alone(sim.truth);
+}
+
 static bool
 is_announced(void)
 {
@@ -319,7 +336,7 @@ is_announced(void)
 	for (uint32_t i = 0; i < sim.options.nodes; i++)
 		usable += sim.nodes[i]->has_data &&
 		    pair_is_usable(sim.nodes[i]);
-	if (usable == 0 || stop_prevents_failover())
+	if (usable == 0 || lacks_second_copy() || stop_prevents_failover())
 		return true;
 	return absent.lost != 0 ? run.loss_is_announced[hosts] :
 				  run.stop_is_announced[hosts];

@@ -456,7 +456,7 @@ scenario_levels(void)
 	char line[SHORT_LINE_MAX + 2] = "/";
 	uint32_t i;
 
-	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	world(3, DURABILITY_AUTO, FAILOVER_WAIT_SEAL);
 	old = spare_standby();
 	memset(line + 1, 'x', SHORT_LINE_MAX);
 	set_line("clone_command", line);

@@ -8,8 +8,9 @@
 #include "scenario.h"
 
 static void
-expect_clean(const char *name)
+expect_clean_with(const char *name, int durability)
 {
+	struct pair_cluster cluster;
 	struct pair_result result;
 	struct pair pair;
 
@@ -19,9 +20,18 @@ expect_clean(const char *name)
 		sim_fail("pair", "there is no pair %s", name);
 		return;
 	}
+	cluster = *pair.cluster;
+	cluster.durability = durability;
+	pair.cluster = &cluster;
 	pair_run(&pair, &result);
 	if (result.failed > 0)
 		sim_fail("pair", "%s: %s", name, result.failure);
+}
+
+static void
+expect_clean(const char *name)
+{
+	expect_clean_with(name, DURABILITY_AUTO);
 }
 
 void
@@ -89,8 +99,10 @@ scenario_lost_after_switchover(void)
 void
 scenario_stop_meets_hung_standby(void)
 {
-	expect_clean("three/stop-coordinator/standby-hangs");
-	expect_clean("three/stop-primary/standby-hangs");
+	expect_clean_with("three/stop-coordinator/standby-hangs",
+	    DURABILITY_PREFERRED);
+	expect_clean_with("three/stop-primary/standby-hangs",
+	    DURABILITY_PREFERRED);
 }
 
 void

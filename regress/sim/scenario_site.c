@@ -242,7 +242,7 @@ scenario_site_near(void)
 	decide_level_command(LEVEL_RECOVERY, &command);
 	propose(&command);
 	command_set_setting(&command, setting_named(SETTING_SITE_DISTANCE),
-	    &(struct settings){ .sites_are_near = true });
+	    &sim.truth->settings, &(struct settings){ .sites_are_near = true });
 	propose(&command);
 	run_ms(500);
 	isolate(N(1), true);

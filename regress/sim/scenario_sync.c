@@ -274,6 +274,8 @@ scenario_dummy_narrows_nothing(void)
 	run_ms(50);
 	node_kill_agent(a);
 	node_kill_agent(b);
+	run_ms(300);
+	hang_postgres(a, 3000);
 	until(is_dummy_alone, 3000, "the dummy alone");
 	expect(acknowledged_without(b) > 0, "a has acknowledged alone");
 	node_crash_host(old);

@@ -36,6 +36,7 @@
 
 #include "../../src/bin/failoverd/agent.h"
 #include "../../src/execute/execute_internal.h"
+#include "core/durability.h"
 #include "execute/archiver.h"
 #include "execute/execute.h"
 #include "execute/work_archive.h"
@@ -70,6 +71,9 @@ struct sim_event {
 	void *subject;
 	void *data;		/* freed after run */
 };
+
+/* The defaults.  A script that gives a durability waits for one standby. */
+#define DURABILITY_AUTO	(DURABILITY_ASYNC + 1)
 
 struct sim_options {
 	uint64_t seed;

@@ -92,9 +92,8 @@ subtest 'no slot is free' => sub {
 	    /all replication slots are in use/ }, 30, 'the error'),
 	    'the agent finds none');
 	$t->kill9('n3', 'host');
-	ok($t->wait_until(sub { $t->psql('primary',
-	    "SELECT current_setting('synchronous_standby_names') = ''") eq 't'
-	}, 60, 'another list'), 'with one standby left nobody is waited for');
+	ok($t->wait_until(sub { $list->() =~ /^ANY 1 \("n2[^,]*$/ }, 60,
+	    'another list'), 'the one standby that is left is waited for');
 	defined $t->psql('primary', q{SELECT pg_drop_replication_slot(slot_name)
 	    FROM pg_replication_slots WHERE slot_name LIKE 'theirs%'}, 20) or
 	    diag($t->{psql_error});

@@ -82,7 +82,7 @@ is($t->barrier->{epoch}, $before->{epoch},
 for my $case (
     [ [qw(set detect=1ms)], qr/"detect" must be between 200 and/ ],
     [ [qw(set detect=50s)], qr/lease \(\d+ ms\) must not be shorter than/ ],
-    [ [qw(set durability=some)], qr/expected required, preferred or async/ ],
+    [ [qw(set durability=some)], qr/expected auto, required, preferred or async/ ],
     [ [qw(set nonsense=1)], qr/unrecognized configuration parameter "nonsense"/ ],
     [ [qw(unset nonsense)], qr/unrecognized configuration parameter "nonsense"/ ],
 ) {

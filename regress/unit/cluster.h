@@ -120,6 +120,13 @@ set_setting(const char *name, int64_t value)
 	return apply(&c);
 }
 
+/* As if the operator had set durability to preferred. */
+static inline void
+prefer_standbys(void)
+{
+	w.state.settings.durability_is_given = true;
+}
+
 static inline bool
 set_line(const char *name, const char *line)
 {

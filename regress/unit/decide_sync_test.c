@@ -75,6 +75,7 @@ test_leave(void)
 	is_int(wanted(), CMD_SYNC_BEGIN, "an old incarnation leaves at once");
 	ok(list_is(1, 2, 0), "and the new one is not taken for it");
 	cluster_start(3);
+	prefer_standbys();
 	report_of(1)->pg_state = PG_STARTING;
 	report_of(2)->receiver_streaming = report_of(3)->receiver_streaming =
 	    false;
@@ -281,6 +282,7 @@ test_needed(void)
 	ok(list_is(1, 2, 3), "both");
 
 	cluster_start(3);
+	prefer_standbys();
 	sync_begin(0, 0, 0);
 	sync_done();
 	confirm();
@@ -299,6 +301,13 @@ test_durability(void)
 	cluster_start(3);
 	fall_silent(3, 2001);
 	w.view.hearings[1].at = w.view.hearings[2].at;
+	is_int(wanted(), CMD_NONE, "auto: without their agents, the standbys "
+	    "stay while they stream");
+	report_of(1)->walsender_count = 0;
+	say(1);
+	is_int(wanted(), CMD_SYNC_BEGIN, "auto, nobody left: change");
+	ok(list_is(1, 0, 0), "commits wait");
+	prefer_standbys();
 	is_int(wanted(), CMD_SYNC_BEGIN, "preferred, nobody left: change");
 	is_trace("synchronous standbys: none: commits are not replicated "
 	    "synchronously -> change\n", "preferred: \"async since\", in "
@@ -317,6 +326,11 @@ test_durability(void)
 	is_int(wanted(), CMD_SYNC_BEGIN, "two must acknowledge: change");
 	ok(list_is(2, 2, 3), "ANY 2 of both");
 	fall_silent(3, 2001);
+	report_of(1)->walsenders[1].streaming = false;
+	say(1);
+	is_int(wanted(), CMD_SYNC_BEGIN, "auto, one of two left");
+	ok(list_is(1, 2, 0), "it suffices");
+	prefer_standbys();
 	is_int(wanted(), CMD_SYNC_BEGIN, "preferred, one of two left");
 	ok(list_is(0, 0, 0), "too few: K = 0");
 	set_setting("durability", DURABILITY_REQUIRED);
@@ -412,7 +426,9 @@ test_unknown(void)
 	is_int(wanted(), CMD_NONE, "for sync_leave");
 	pass_ms(1);
 	say(1);
-	is_int(wanted(), CMD_SYNC_BEGIN, "and no longer");
+	is_int(wanted(), CMD_NONE, "longer only if commits would wait");
+	prefer_standbys();
+	is_int(wanted(), CMD_SYNC_BEGIN, "and otherwise not");
 }
 
 /* ---- more members than a list or a cover has room for ---- */

@@ -1393,6 +1393,10 @@ test_waits_for_standbys(void)
 	say(2);
 	say(3);
 	is_int(wanted(), CMD_PROMOTE, "a moment only");
+	ok(w.decision.command.u.promote.sync.k == 1 &&
+	    w.decision.command.u.promote.sync.count == 0, "commits wait for it");
+	prefer_standbys();
+	is_int(wanted(), CMD_PROMOTE, "where it is only preferred");
 	is_int(w.decision.command.u.promote.sync.k, 0, "without it");
 	new_phase();
 	is_int(wanted(), CMD_NONE, "waiting again");

@@ -300,6 +300,9 @@ test_links(void)
 	pass_ms(40000);
 	say_all();
 	forecast_both();
+	ok(host.commits_wait, "three data nodes do not commit with one copy");
+	prefer_standbys();
+	forecast_both();
 	is_int(host.in_ms, 1800 + w.state.settings.sync_leave_ms,
 	    "commits wait for a standby that cannot reach the next primary");
 	set_setting("durability", DURABILITY_REQUIRED);

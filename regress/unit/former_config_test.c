@@ -218,7 +218,7 @@ test_account(void)
 	says("not kept: new.thing (unknown");
 	says("not kept: permanent_slots.cdc, permanent_slots.bare (");
 	says(
-	    "(durability will be preferred unless you specify --set "
+	    "(durability will be auto unless you specify --set "
 	    "durability=required)");
 	says("translated: maximum_lag_on_failover (max_lag_bytes=1048576)");
 	says("translated: tags.noloadbalance, tags.dc (");

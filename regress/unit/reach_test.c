@@ -475,6 +475,7 @@ static void
 test_primary_cut(void)
 {
 	primary_is_seen(REACH_ANSWERS, REACH_ANSWERS);
+	prefer_standbys();
 	streams_stop(4000);
 	is_int(wanted(), CMD_NONE, "no stream goes on: it may be its port");
 	sees(2, 1, REACH_NOT);

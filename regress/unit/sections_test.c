@@ -129,7 +129,7 @@ test_keyed_setting(void)
 	is_int(w.state.settings.events_kept, 777, "which is in force");
 	ok(!set_setting("events_kept", 888), "only its row can change it");
 	settings_init(&wanted);
-	command_set_setting(&c, setting_named("events_kept"), &wanted);
+	command_set_setting(&c, setting_named("events_kept"), &wanted, &wanted);
 	ok(apply(&c) && w.state.sections.len == 0, "a default takes no room");
 	is_int(w.state.settings.events_kept, 5000, "and is in force");
 }

@@ -67,13 +67,13 @@ test_parse(void)
 	refuses("max_lag_bytes", "99999999999GB", "setting \"max_lag_bytes\" "
 	    "cannot be \"99999999999GB\"; expected a size such as 16MB");
 	refuses("durability", "1", "setting \"durability\" cannot be \"1\"; "
-	    "expected required, preferred or async");
+	    "expected auto, required, preferred or async");
 	refuses("failover_wait", "soon", "setting \"failover_wait\" cannot be "
 	    "\"soon\"; expected seal or lease");
 	refuses("on_crash", "seal", "setting \"on_crash\" cannot be \"seal\"; "
 	    "expected auto, restart or failover");
 	refuses("sync_standbys", "2s", "setting \"sync_standbys\" cannot be "
-	    "\"2s\"; expected a whole number");
+	    "\"2s\"; expected auto or a whole number");
 }
 
 static void

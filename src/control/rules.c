@@ -166,7 +166,10 @@ print_settings(FILE *out)
 	fprintf(out, "# setting\tname\tdefault\tleast\tmost\tunit\thelp\n");
 	SETTING_EACH(row) {
 		fprintf(out, "setting\t%s", row->name);
-		print_value(out, row, row->def);
+		if (row->given_offset != 0)
+			fprintf(out, "\tauto");
+		else
+			print_value(out, row, row->def);
 		if (setting_is_line(row)) {
 			fprintf(out, "\t-\t-\t-\t%s\n", row->help);
 			continue;

@@ -375,7 +375,8 @@ status_advise_way_on(struct assessment *s)
 	advise_promotion(s);
 	if (state_phase(state) == REIGN_OPEN &&
 	    state->settings.durability != DURABILITY_ASYNC &&
-	    (state->sync.k == 0 || state->sync.count < state->sync.k ||
+	    (state->sync.k < state->settings.sync_standbys ||
+		state->sync.count < state->sync.k ||
 		(remote && !sites_list_is_remote(state))))
 		advise_standbys(s, remote);
 }

@@ -9,6 +9,7 @@
 
 #include "consensus/coordinator.h"
 #include "core/copies.h"
+#include "core/durability.h"
 #include "core/liveness.h"
 #include "core/sites.h"
 #include "core/tags.h"
@@ -357,7 +358,7 @@ warn_of_degraded(struct assessment *s)
 			s->local->now) <= LIVENESS_LATE)
 			streaming++;
 	}
-	if (tagged > 0 && streaming < s->state->settings.sync_standbys)
+	if (tagged > 0 && streaming < durability_fewest_standbys(s->state))
 		status_add(s,
 		    (struct warning){ .id = FINDING_not_synchronous,
 			.progress = progress,
@@ -366,7 +367,7 @@ warn_of_degraded(struct assessment *s)
 		    "tagged no_sync or apply_delay, and too few others are "
 		    "streaming",
 		    tagged);
-	else if (streaming < s->state->settings.sync_standbys)
+	else if (streaming < durability_fewest_standbys(s->state))
 		status_warn_if_late(s, FINDING_not_synchronous, progress,
 		    "commits are not replicated synchronously: too few "
 		    "standbys are streaming");
@@ -528,10 +529,10 @@ status_warn_of_cluster(struct assessment *s)
 		warn_of_two(s);
 	warn_of_voters(s);
 	warn_of_last_copy(s);
-	if (state->settings.durability == DURABILITY_PREFERRED &&
+	if (durability_in_force(state) == DURABILITY_PREFERRED &&
 	    count_ready_data_nodes(state) > 1 && state->sync.k == 0)
 		warn_of_degraded(s);
-	else if (state->settings.durability == DURABILITY_REQUIRED &&
+	else if (durability_in_force(state) == DURABILITY_REQUIRED &&
 	    state->sync.k == 0 && state->sync_settled &&
 	    state_phase(state) == REIGN_OPEN)
 		warn_of_single_copy(s);

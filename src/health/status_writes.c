@@ -9,6 +9,7 @@
 #include "health/status_warn.h"
 
 #include "consensus/coordinator.h"
+#include "core/durability.h"
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "core/reach.h"
@@ -144,7 +145,16 @@ warn_of_databases(struct assessment *s, unsigned id)
 	}
 }
 
-/* Unless durability is required, the cluster soon stops waiting by itself. */
+/* Returns true unless the cluster will soon ask for fewer or other standbys. */
+static bool
+goes_on_waiting(const struct state *state, uint32_t answering, uint32_t others)
+{
+	if (durability_is_auto(&state->settings))
+		answering += others;
+	return durability_in_force(state) == DURABILITY_REQUIRED &&
+	    answering < durability_fewest_standbys(state);
+}
+
 static void
 warn_of_wait(struct assessment *s, int64_t wait_ms, uint32_t answering,
     uint32_t others)
@@ -156,9 +166,9 @@ warn_of_wait(struct assessment *s, int64_t wait_ms, uint32_t answering,
 	    settings->sync_site == SYNC_SITE_REMOTE;
 	char command[TEXT_MAX_LEN];
 
-	status_ask_less(answering, remote && others >= s->state->sync.k,
+	status_ask_less(answering, remote && others >= settings->sync_standbys,
 	    command);
-	if (settings->durability == DURABILITY_REQUIRED)
+	if (goes_on_waiting(s->state, answering, others))
 		warning.command = command;
 	else if (wait_ms < settings->sync_leave_ms + settings->detect_ms)
 		warning.progress = (struct status_progress){ true, wait_ms,

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/durability.h"
 #include "core/typed.h"
 #include "host/postgres_value.h"
 #include "lib/json_text.h"
@@ -141,27 +142,37 @@ list_differences(const struct preview *p, const json_t *dynamic)
 {
 	const char *by;
 	enum durability theirs = their_durability(p, dynamic, &by);
+	char text[SETTING_TEXT_MAX];
 	long long count;
 	json_t *list = json_array();
 
 	if (p->what.standby)
 		return list;
-	if (theirs != p->settings->durability)
+	if (theirs != p->settings->durability ||
+	    durability_is_auto(p->settings))
 		add(list,
 		    "%s is replaced by durability %s (to keep the "
 		    "current behavior, use --set durability=%s)",
-		    by, durability_name(p->settings->durability),
+		    by,
+		    setting_text(setting_named("durability"), p->settings,
+			text),
 		    durability_name(theirs));
 	if (theirs == DURABILITY_ASYNC)
 		return list;
 	if (patroni_integer(json_object_get(dynamic, "synchronous_node_count"),
 		&count) &&
-	    count > 0 && count != p->settings->sync_standbys)
+	    count > 0 &&
+	    (count != p->settings->sync_standbys ||
+		setting_is_default(setting_named("sync_standbys"),
+		    p->settings)))
 		add(list,
 		    "synchronous_node_count %lld is replaced by sync_standbys "
-		    "%lld (to keep the current number, use --set "
+		    "%s (to keep the current number, use --set "
 		    "sync_standbys=%lld)",
-		    count, (long long)p->settings->sync_standbys, count);
+		    count,
+		    setting_text(setting_named("sync_standbys"), p->settings,
+			text),
+		    count);
 	add(list,
 	    "commits will not wait for any standby until a standby has "
 	    "been adopted");

@@ -10,6 +10,7 @@
 
 #include "clients/client_uri.h"
 #include "clients/gateways.h"
+#include "core/durability.h"
 #include "core/end_of_life.h"
 #include "health/window_keeper.h"
 #include "lib/json_text.h"
@@ -145,7 +146,7 @@ status_render(const struct assessment *s)
 	    local_member_name(s->local, local_coordinator(s->local))));
 	json_object_set_new(data, "primary", json_message_or_null(s->primary));
 	json_object_set_new(data, "durability",
-	    json_string(durability_name(state->settings.durability)));
+	    json_string(durability_name(durability_in_force(state))));
 	json_object_set_new(data, "sync_needed", json_integer(state->sync.k));
 	json_object_set_new(data, "sync_since",
 	    json_time(state->sync_since_us));

@@ -39,15 +39,18 @@ compare_setting(struct manager_key *key, const char *name, const char *ours,
 static void
 compare_number(struct manager_key *key, const char *name, long long ours)
 {
-	char our_text[32], their_text[32];
+	const struct setting_row *row = setting_named(name);
+	char our_text[32] = "auto", their_text[32];
 	long long theirs;
 
+	if (row->given_offset == 0 ||
+	    !setting_is_default(row, key->input->settings))
+		snprintf(our_text, sizeof(our_text), "%lld", ours);
 	if (!patroni_integer(key->value, &theirs) || theirs < 0) {
-		manager_key_decide(key, FATE_NOT_KEPT, "%s will be %lld", name,
-		    ours);
+		manager_key_decide(key, FATE_NOT_KEPT, "%s will be %s", name,
+		    our_text);
 		return;
 	}
-	snprintf(our_text, sizeof(our_text), "%lld", ours);
 	snprintf(their_text, sizeof(their_text), "%lld", theirs);
 	compare_setting(key, name, our_text, their_text);
 }
@@ -62,10 +65,11 @@ static void
 judge_durability(struct manager_key *key)
 {
 	const struct settings *settings = key->input->settings;
+	char text[SETTING_TEXT_MAX];
 
 	if (settings != NULL)
 		compare_setting(key, "durability",
-		    durability_name(settings->durability),
+		    setting_text(setting_named("durability"), settings, text),
 		    durability_name(!is_on(key, "synchronous_mode") ?
 			    DURABILITY_ASYNC :
 			    is_on(key, "synchronous_mode_strict") ?

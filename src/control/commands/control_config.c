@@ -31,7 +31,9 @@ control_config_show(struct request *r)
 	char value[SETTING_TEXT_MAX], def[SETTING_TEXT_MAX];
 	char min[SETTING_TEXT_MAX], max[SETTING_TEXT_MAX];
 	struct config_listing listing;
+	struct settings defaults;
 
+	settings_init(&defaults);
 	if (state_reign(&r->local->state) == NULL) {
 		control_without_coordinator(r);
 		return;
@@ -44,7 +46,7 @@ control_config_show(struct request *r)
 		const bool word = row->words[0] != NULL;
 		struct config_row item = { .name = row->name, .help = row->help,
 		    .value = setting_text(row, settings, value),
-		    .default_value = settings_format(row->name, row->def, def) };
+		    .default_value = setting_text(row, &defaults, def) };
 
 		if (!setting_is_line(row)) {
 			item.min = word ? "-" :
@@ -153,7 +155,11 @@ next_change(const struct settings *now, const struct settings *wanted,
 		return 0;
 	}
 	request_new_command(command, CMD_SETTING);
-	command_set_setting(command, row, wanted);
+	command_set_setting(command, row, now, wanted);
+	/* Of two entries for one setting, the second is the event. */
+	if (command->type == CMD_SECTION && !setting_is_keyed(row) &&
+	    setting_number(row, now) != row->def)
+		return 1;
 	/* Not a text: it may be long, or name what is secret. */
 	snprintf(command->why, sizeof(command->why), "setting %s is %s%s",
 	    row->name, setting_is_line(row) ? "" : "now ",

@@ -10,6 +10,7 @@
 #include "../control_internal.h"
 #include "../control_losses.h"
 #include "../warm_cache.h"
+#include "core/durability.h"
 #include "core/quantity.h"
 #include "core/window_rule.h"
 
@@ -29,8 +30,9 @@ is_counted_on(const struct state *state, const struct member *member)
 static bool
 stays_listed(const struct state *state)
 {
-	return state->settings.durability == DURABILITY_REQUIRED &&
-	    state->sync_settled && state->sync.count <= state->sync.k;
+	return durability_in_force(state) == DURABILITY_REQUIRED &&
+	    state->sync_settled &&
+	    state->sync.count <= state->settings.sync_standbys;
 }
 
 /* ---- until it may be stopped ---- */

@@ -437,7 +437,7 @@ static void
 next_sync(const struct facts *f, const struct candidate *winner,
     struct sync_list *list)
 {
-	uint8_t k = (uint8_t)f->state->settings.sync_standbys;
+	uint8_t k = durability_fewest_standbys(f->state);
 
 	memset(list, 0, sizeof(*list));
 	if (f->state->settings.durability == DURABILITY_ASYNC)
@@ -448,8 +448,8 @@ next_sync(const struct facts *f, const struct candidate *winner,
 	    f->state->settings.durability == DURABILITY_PREFERRED)
 		list_sealed(f, winner, "", list);
 	if (list->count >= k)
-		list->k = k;
-	else if (f->state->settings.durability == DURABILITY_REQUIRED) {
+		list->k = durability_standbys_awaited(f->state, list->count);
+	else if (!durability_lets_primary_go_alone(f->state)) {
 		memset(list, 0, sizeof(*list));
 		list->k = k;
 	} else
@@ -488,7 +488,7 @@ wait_for_standbys(const struct facts *f, uint32_t winner,
 	const struct state *state = f->state;
 	const char *unlisted = decide_unlisted_site(f->state, winner);
 	const struct hearing *hearing;
-	uint32_t i, sealed = 0, coming = 0;
+	uint32_t i, wanted, sealed = 0, coming = 0;
 
 	if (state->settings.durability == DURABILITY_ASYNC ||
 	    monotime_diff_ms(f->in->now, f->in->phase_since) >
@@ -511,11 +511,12 @@ wait_for_standbys(const struct facts *f, uint32_t winner,
 		else
 			coming++;
 	}
-	if (coming == 0 || sealed >= state->settings.sync_standbys)
+	wanted = durability_standbys_awaited(state, sealed + coming);
+	if (coming == 0 || sealed >= wanted)
 		return false;
-	trace_add(trace, "-> waiting briefly: %u of %lld synchronous standbys "
+	trace_add(trace, "-> waiting briefly: %u of %u synchronous standbys "
 	    "are sealed, and %u more are running but not sealed yet", sealed,
-	    (long long)state->settings.sync_standbys, coming);
+	    wanted, coming);
 	return true;
 }
 
@@ -884,7 +885,7 @@ static const struct {
 	{ CALM, row_transfer,
 	    "the coordinator runs on the primary's node -> transfer its role" },
 	{ IN(REIGN_OPEN) | IN(REIGN_SEALING), decide_pass_on,
-	    "no node can be promoted and a node is unreachable -> transfer the "
+	    "a failover cannot finish and a node is unreachable -> transfer the "
 	    "coordinator role" },
 	{ CALM, decide_level,
 	    "all members are upgraded -> raise the format level" },

@@ -6,6 +6,7 @@
 
 #include "core/candidate.h"
 #include "core/decide.h"
+#include "core/durability.h"
 #include "core/liveness.h"
 #include "core/write_rate.h"
 
@@ -150,8 +151,6 @@ bool	decide_primary_stops(const struct facts *f);
 bool	decide_primary_serves(const struct facts *f);
 /* May commits wait for it?  Not when its data are to be copied over. */
 bool	decide_may_acknowledge(const struct member *member);
-/* Do two members hold the data, so that commits can wait for a standby? */
-bool	decide_has_second(const struct state *state);
 
 /* ---- decide_reach.c ---- */
 /* Is a job about to replace the primary, or has one told it to stop? */

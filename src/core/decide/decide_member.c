@@ -16,6 +16,7 @@
 #include "core/late_commits.h"
 #include "core/mutant.h"
 #include "core/quorum.h"
+#include "core/reach.h"
 #include "core/rejoin.h"
 #include "core/released_text.h"
 #include "core/remedy.h"
@@ -813,6 +814,47 @@ next_in_turn(const struct facts *f)
 }
 
 /*
+ * Returns true if the new primary's first commit waits, and this coordinator does
+ * not hear a standby that is running.  That one has not learnt whom to follow.
+ */
+static bool
+misses_first_standby(const struct facts *f)
+{
+	const struct state *state = f->state;
+
+	if (f->phase != REIGN_OPEN || state->cover_count < 2 ||
+	    state->sync.count >= state->sync.k || f->primary == NULL ||
+	    f->primary_liveness != LIVENESS_FRESH ||
+	    monotime_diff_ms(f->in->now, f->in->leader_since) <
+	    state->settings.hang_ms ||
+	    monotime_diff_ms(f->in->now, f->in->phase_since) <
+	    state->settings.hang_ms || RULE_OFF("passed-on-for-standby"))
+		return false;
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct member *member = &state->members[i];
+
+		if (member->id != f->reign->record.from_id &&
+		    decide_may_acknowledge(member) && liveness_of(state,
+		    f->in->view, member->id, f->in->now) > LIVENESS_LATE &&
+		    reach_from(&f->primary->report, member->id) == REACH_ANSWERS)
+			return true;
+	}
+	return false;
+}
+
+static bool
+pass_on(const struct facts *f, struct decision *d, struct trace *trace)
+{
+	const struct member *next = next_in_turn(f);
+
+	if (next == NULL)
+		return false;
+	trace_add(trace, "this coordinator cannot reach all nodes -> transfer "
+	    "its role to %s, which may reach more", next->name);
+	return server_action(d, DECIDE_TRANSFER, next->id);
+}
+
+/*
  * There is no primary, and what this coordinator hears does not suffice for
  * another.  Whoever it misses may be there, and only the link between the two
  * cut: then another coordinator hears enough.  The longer it lasts, the more
@@ -822,11 +864,12 @@ bool
 decide_pass_on(const struct facts *f, struct decision *d, struct trace *trace)
 {
 	const struct hearing *own = view_of(f->in->view, f->in->self);
-	const struct member *next;
 	struct ruling ruling;
 	struct trace unsaid;
 	bool sealing = f->phase == REIGN_SEALING;
 
+	if (misses_first_standby(f))
+		return pass_on(f, d, trace);
 	if ((!sealing && !f->died && !f->silent && !f->renewed && !f->idle) ||
 	    f->paused || own == NULL || raft_voters(f->in->config) < 3 ||
 	    monotime_diff_ms(f->in->now, f->in->leader_since) <
@@ -839,11 +882,6 @@ decide_pass_on(const struct facts *f, struct decision *d, struct trace *trace)
 	    f->state->settings.detect_ms &&
 	    decide_rule(f, true, &ruling, &unsaid) != RULING_REFUSED)
 		return false;
-	if (decide_rule(f, !sealing, &ruling, &unsaid) != RULING_REFUSED ||
-	    (sealing && f->state->fetch.target_id != 0) ||
-	    (next = next_in_turn(f)) == NULL)
-		return false;
-	trace_add(trace, "this coordinator cannot reach all nodes -> transfer "
-	    "its role to %s, which may reach more", next->name);
-	return server_action(d, DECIDE_TRANSFER, next->id);
+	return decide_rule(f, !sealing, &ruling, &unsaid) == RULING_REFUSED &&
+	    (!sealing || f->state->fetch.target_id == 0) && pass_on(f, d, trace);
 }

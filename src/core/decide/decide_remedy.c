@@ -49,7 +49,8 @@ decide_commits_need(const struct facts *f, const struct member *member)
 	    (monotime_is_never(hearing->stalled_since) ||
 		monotime_diff_ms(f->in->now, hearing->stalled_since) <
 		    f->state->settings.sync_leave_ms) &&
-	    decide_others_there(f, member->id) < f->state->sync.k &&
+	    decide_others_there(f, member->id) <
+	    durability_fewest_standbys(f->state) &&
 	    !RULE_OFF("remedy-keeps-writes");
 }
 

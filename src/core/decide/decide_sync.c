@@ -105,10 +105,8 @@ list_is_stalled(const struct facts *f)
 static int64_t
 join_ms(const struct facts *f, bool needed)
 {
-	const struct settings *s = &f->state->settings;
-
-	return (needed && s->durability == DURABILITY_REQUIRED) ||
-	    list_is_stalled(f) ? 0 : s->sync_join_ms;
+	return (needed && durability_in_force(f->state) == DURABILITY_REQUIRED) ||
+	    list_is_stalled(f) ? 0 : f->state->settings.sync_join_ms;
 }
 
 /*
@@ -148,26 +146,6 @@ belongs(const struct facts *f, const struct member *member, bool needed)
 }
 
 /*
- * Is there a second one that holds the data?  One that is being copied does
- * not yet, and nobody waits for one that leaves or that was given up.  Nor
- * may a new name stop all commits by bringing data that cannot stream.
- */
-bool
-decide_has_second(const struct state *state)
-{
-	uint32_t i, count = 0;
-
-	for (i = 0; i < state->member_count; i++)
-		count += state->members[i].has_data &&
-		    state->members[i].phase == MEMBER_READY &&
-		    (!state->members[i].unverified ||
-		    state->members[i].ready_index != 0) &&
-		    !state->members[i].leaving && (!state->members[i].given_up ||
-		    RULE_OFF("given-up-not-required"));
-	return count >= 2;
-}
-
-/*
  * Somebody works on it, or it is about to be restarted: others acknowledge in
  * its place.  needed: there are too few others.  For a restart it stays then,
  * and commits wait for a moment.  What is required is not given up for work on
@@ -182,7 +160,7 @@ is_away(const struct facts *f, const struct member *member, bool needed)
 		return true;
 	return (member->maintenance_us != 0 ||
 	    member->handover == HANDOVER_LEAVE) && (!needed ||
-	    f->state->settings.durability == DURABILITY_PREFERRED);
+	    durability_in_force(f->state) == DURABILITY_PREFERRED);
 }
 
 /*
@@ -259,11 +237,42 @@ choose_enough(const struct facts *f, bool remote, struct sync_list *list)
 		choose(f, SYNC_MAX, true, remote, list);
 }
 
+/*
+ * A standby whose agent is not heard cannot be sealed, but it is a second copy.
+ * So it acknowledges where commits would otherwise wait.
+ */
+static void
+add_unheard(const struct facts *f, struct sync_list *list)
+{
+	const struct state *state = f->state;
+
+	for (uint32_t i = 0; i < state->member_count && list->count < SYNC_MAX;
+	     i++) {
+		const struct member *member = &state->members[i];
+		const struct hearing *hearing = view_of(f->in->view, member->id);
+
+		if (member->phase != MEMBER_READY || member->leaving ||
+		    !decide_may_acknowledge(member) || f->primary == NULL ||
+		    report_stream_to(&f->primary->report, member->id,
+			member->incarnation) == NULL ||
+		    sync_list_names(list, member->id) ||
+		    (hearing != NULL && (lasts(f, hearing->stalled_since) ||
+			monotime_diff_ms(f->in->now, hearing->at) <=
+			    state->settings.sync_leave_ms)) ||
+		    (state->settings.durability == DURABILITY_REQUIRED &&
+			!sites_prefer_to_list(state, member)) ||
+		    RULE_OFF("unheard-acknowledges"))
+			continue;
+		list->names[list->count].member_id = member->id;
+		list->names[list->count++].incarnation = member->incarnation;
+	}
+}
+
 void
 decide_wanted_list(const struct facts *f, struct sync_list *list)
 {
 	const struct state *state = f->state;
-	uint8_t k = (uint8_t)state->settings.sync_standbys;
+	uint8_t k = durability_fewest_standbys(state);
 	bool remote = sites_commit_remotely(state, sites_of_primary(state));
 
 	memset(list, 0, sizeof(*list));
@@ -274,17 +283,15 @@ decide_wanted_list(const struct facts *f, struct sync_list *list)
 	if (remote && list->count < k && (state->settings.durability ==
 	    DURABILITY_PREFERRED || RULE_OFF("required-stays-remote")))
 		choose_enough(f, false, list);
-	list->k = k;
-	if (list->count < k && state->settings.durability ==
-	    DURABILITY_PREFERRED) {
+	list->k = durability_standbys_awaited(state, list->count);
+	if (list->count < k && !durability_lets_primary_go_alone(state))
+		add_unheard(f, list);
+	if (list->count < k && durability_lets_primary_go_alone(state)) {
 		memset(list, 0, sizeof(*list));
-		if (state->sync.k == k && reach_is_in_doubt(state,
+		if (state->sync.k >= k && reach_is_in_doubt(state,
 		    f->in->view, f->in->now))
 			*list = state->sync;
-	}
-	/* required, and nobody there: the dummy alone, commits wait */
-	if (list->count < k && state->settings.durability ==
-	    DURABILITY_REQUIRED && !decide_has_second(state))
+	} else if (list->count < k && !durability_has_second_copy(state))
 		memset(list, 0, sizeof(*list));
 }
 

@@ -39,8 +39,8 @@ assume_sync_list(struct state *state, const struct view *view, monotime_t now)
 		list->names[list->count++].incarnation = member->incarnation;
 	}
 	if (state->settings.durability != DURABILITY_ASYNC &&
-	    list->count >= state->settings.sync_standbys)
-		list->k = (uint8_t)state->settings.sync_standbys;
+	    list->count >= durability_fewest_standbys(state))
+		list->k = durability_standbys_awaited(state, list->count);
 	else
 		memset(list, 0, sizeof(*list));
 	cover_from_list(&state->covers[0], reign->epoch, reign->primary_id,

@@ -280,8 +280,9 @@ lacks_standbys(const struct imagined *cluster, const struct command *promotion,
 				promotion->u.promote.primary_id, id) &&
 		    backlog_ms(view_of(cluster->real->view, id)) <= within_ms;
 	}
-	return standbys < promotion->u.promote.sync.k &&
-	    decide_has_second(cluster->state);
+	return promotion->u.promote.sync.k > 0 &&
+	    standbys < durability_fewest_standbys(cluster->state) &&
+	    durability_has_second_copy(cluster->state);
 }
 
 /* A standby follows the new primary only when it has replayed its own backlog. */
@@ -290,10 +291,10 @@ await_standbys(const struct imagined *cluster, const struct command *promotion,
     struct forecast *forecast)
 {
 	const struct settings *settings = &cluster->state->settings;
-	uint32_t until_ms = settings->durability == DURABILITY_REQUIRED ?
-	    MS_UNKNOWN :
-	    record_add_ms(forecast->waited_ms,
-		(uint32_t)settings->sync_leave_ms);
+	const bool waits = !durability_lets_primary_go_alone(cluster->state);
+	uint32_t until_ms = waits ? MS_UNKNOWN :
+				    record_add_ms(forecast->waited_ms,
+					(uint32_t)settings->sync_leave_ms);
 
 	if (!lacks_standbys(cluster, promotion, forecast->waited_ms))
 		return;
@@ -304,8 +305,7 @@ await_standbys(const struct imagined *cluster, const struct command *promotion,
 		if (ms < until_ms && !lacks_standbys(cluster, promotion, ms))
 			until_ms = (uint32_t)ms;
 	}
-	if (settings->durability == DURABILITY_REQUIRED &&
-	    lacks_standbys(cluster, promotion, DBL_MAX))
+	if (waits && lacks_standbys(cluster, promotion, DBL_MAX))
 		forecast->commits_wait = true;
 	else
 		forecast->waited_ms = until_ms;
@@ -461,6 +461,19 @@ count_surviving(const struct imagined *cluster, const struct sync_list *list)
 	return count;
 }
 
+static void
+end_lost_streams(struct imagined *cluster)
+{
+	for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+		struct report *report = &cluster->view->hearings[i].report;
+
+		for (uint32_t j = 0; j < report->walsender_count; j++)
+			if (!forecast_takes_part(cluster,
+				report->walsenders[j].member_id))
+				report->walsenders[j].streaming = false;
+	}
+}
+
 /* A cascading standby is moved to the primary when commits need it. */
 static void
 add_cascading(const struct imagined *cluster, struct sync_list *list)
@@ -502,6 +515,7 @@ forecast_others_lost(const struct decide_input *input,
 	cluster.in.now = monotime_add_ms(cluster.in.now,
 	    cluster.state->settings.sync_leave_ms + 1);
 	forecast_keep_survivors(&cluster);
+	end_lost_streams(&cluster);
 	decide_gather_facts(&cluster.in, &facts);
 	decide_wanted_list(&facts, &forecast->list);
 	add_cascading(&cluster, &forecast->list);

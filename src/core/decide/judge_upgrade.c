@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/damage.h"
+#include "core/durability.h"
 #include "core/mutant.h"
 #include "core/primary_health.h"
 
@@ -156,7 +157,8 @@ upgrade_can_spare(const struct state *state, const struct member *member)
 			listed += sync_list_names(&state->sync, other->id);
 		}
 	}
-	return others > 0 && listed >= state->sync.k;
+	return others > 0 &&
+	    (state->sync.k == 0 || listed >= durability_fewest_standbys(state));
 }
 
 /* A rollback promotes that standby, so it must be allowed to be primary. */

@@ -390,23 +390,35 @@ command_decode_at(struct command *command, uint32_t known,
 
 /* ---- settings ---- */
 
+static void
+set_setting_row(struct command *command, const struct setting_row *row,
+    const struct settings *wanted)
+{
+	char text[SETTING_TEXT_MAX];
+
+	memset(&command->u, 0, sizeof(command->u));
+	command->type = CMD_SECTION;
+	command->u.row.tag = SECTION_SETTINGS;
+	command->u.row.required = row->storage == SETTING_REQUIRED;
+	strcpy(command->u.row.key, row->name);
+	if (setting_needs_row(row, wanted))
+		strcpy(command->u.row.value, setting_text(row, wanted, text));
+}
+
 void
 command_set_setting(struct command *command, const struct setting_row *row,
-    const struct settings *wanted)
+    const struct settings *now, const struct settings *wanted)
 {
 	char text[SETTING_TEXT_MAX];
 	const char *value = setting_text(row, wanted, text);
 
-	memset(&command->u, 0, sizeof(command->u));
-	if (setting_is_keyed(row)) {
-		command->type = CMD_SECTION;
-		command->u.row.tag = SECTION_SETTINGS;
-		command->u.row.required = row->storage == SETTING_REQUIRED;
-		strcpy(command->u.row.key, row->name);
-		if (!setting_is_default(row, wanted))
-			strcpy(command->u.row.value, value);
+	/* The row comes first, so that no third value is in force in between. */
+	if (setting_is_keyed(row) || (setting_number(row, wanted) == row->def &&
+	    setting_is_given(row, now) != setting_is_given(row, wanted))) {
+		set_setting_row(command, row, wanted);
 		return;
 	}
+	memset(&command->u, 0, sizeof(command->u));
 	command->type = CMD_SETTING;
 	strcpy(command->u.setting.name, row->name);
 	if (setting_is_line(row))
@@ -426,9 +438,9 @@ command_set_settings(struct command *command, const struct settings *settings,
 	buf_init(&buf, command->u.bootstrap.rows,
 	    sizeof(command->u.bootstrap.rows));
 	SETTING_EACH(row) {
-		if (!setting_is_keyed(row) || setting_is_default(row, settings))
+		if (!setting_needs_row(row, settings))
 			continue;
-		command_set_setting(&one, row, settings);
+		set_setting_row(&one, row, settings);
 		codec_write(&buf, format_section_row, &one.u.row);
 	}
 	if (extra != NULL && extra->value[0] != '\0')

@@ -135,6 +135,8 @@ check_window(const struct setting_row *row, const char *value, char *errmsg)
 #define COUNT(d, a, b)	.unit = "", .def = (d), .min = (a), .max = (b)
 #define WORDS(d, ...)	.words = { __VA_ARGS__ }, COUNT(d, 0,		\
 	    sizeof((const char *[]){ __VA_ARGS__ }) / sizeof(char *) - 1)
+#define AUTO(member, ...)	\
+	    .given_offset = offsetof(struct settings, member), __VA_ARGS__
 #define SHELL(letters)	.is_command = true, .check = check_escapes,	\
 	    .escapes = (letters)
 #define PROGRAM		.is_command = true, .check = check_words
@@ -191,11 +193,35 @@ setting_number(const struct setting_row *row, const struct settings *settings)
 }
 
 bool
+setting_is_given(const struct setting_row *row, const struct settings *settings)
+{
+	return row->given_offset != 0 &&
+	    *(const bool *)((const char *)settings + row->given_offset);
+}
+
+void
+setting_mark_given(const struct setting_row *row, struct settings *settings,
+    bool is_given)
+{
+	if (row->given_offset != 0)
+		*(bool *)((char *)settings + row->given_offset) = is_given;
+}
+
+bool
 setting_is_default(const struct setting_row *row,
     const struct settings *settings)
 {
 	return row->unit == NULL ? strcmp(value_of(row, settings), "") == 0 :
-	    setting_number(row, settings) == row->def;
+	    setting_number(row, settings) == row->def &&
+	    !setting_is_given(row, settings);
+}
+
+bool
+setting_needs_row(const struct setting_row *row,
+    const struct settings *settings)
+{
+	return !setting_is_default(row, settings) && (setting_is_keyed(row) ||
+	    (row->unit != NULL && setting_number(row, settings) == row->def));
 }
 
 bool
@@ -204,7 +230,8 @@ setting_differs(const struct setting_row *row, const struct settings *a,
 {
 	return row->unit == NULL ?
 	    strcmp(value_of(row, a), value_of(row, b)) != 0 :
-	    setting_number(row, a) != setting_number(row, b);
+	    setting_number(row, a) != setting_number(row, b) ||
+	    setting_is_default(row, a) != setting_is_default(row, b);
 }
 
 const char *
@@ -264,6 +291,8 @@ setting_text(const struct setting_row *row, const struct settings *settings,
 {
 	if (row->unset != NULL && setting_is_default(row, settings))
 		return row->unset;
+	if (row->given_offset != 0 && setting_is_default(row, settings))
+		return "auto";
 	return row->unit == NULL ? value_of(row, settings) :
 	    settings_format(row->name, setting_number(row, settings), text);
 }
@@ -288,7 +317,7 @@ settings_level(const struct settings *settings)
 	SETTING_EACH(row) {
 		if (setting_is_default(row, settings))
 			continue;
-		if (setting_is_keyed(row) || (row->unit == NULL &&
+		if (setting_needs_row(row, settings) || (row->unit == NULL &&
 		    strlen(value_of(row, settings)) > SHORT_LINE_MAX))
 			return LEVEL_RECOVERY;
 		if (row->storage > level)
@@ -342,7 +371,9 @@ settings_parse(const char *name, const char *text, int64_t *value,
 	}
 	if (rc != 0)
 		snprintf(errmsg, ERRMSG_MAX, "setting \"%s\" cannot be "
-		    "\"%.64s\"; expected %s", name, text, expected);
+		    "\"%.64s\"; expected %s%s", name, text,
+		    row->given_offset == 0 ? "" :
+		    row->words[0] != NULL ? "auto, " : "auto or ", expected);
 	return rc;
 }
 
@@ -413,6 +444,8 @@ settings_set_line(struct settings *settings, const char *name,
 {
 	const struct setting_row *row = setting_named(name);
 	int64_t value = row != NULL ? row->def : 0;
+	const bool is_given = line[0] != '\0' && (row == NULL ||
+	    row->given_offset == 0 || !typed_is(line, "auto"));
 
 	if (row != NULL && row->unit == NULL) {
 		if (check_line(row, line, errmsg) != 0)
@@ -420,9 +453,11 @@ settings_set_line(struct settings *settings, const char *name,
 		strncpy((char *)settings + row->offset, line, row->size);
 		return 0;
 	}
-	if (line[0] != '\0' && settings_parse(name, line, &value, errmsg) != 0)
+	if ((is_given && settings_parse(name, line, &value, errmsg) != 0) ||
+	    settings_set(settings, name, value, errmsg) != 0 || row == NULL)
 		return -1;
-	return settings_set(settings, name, value, errmsg);
+	setting_mark_given(row, settings, is_given);
+	return 0;
 }
 
 /*
@@ -452,7 +487,8 @@ settings_set_text(struct settings *settings, const char *typed,
 		strcpy(bare, text);
 		text = typed_bare(bare);
 	}
-	if (row == NULL || setting_is_line(row))
+	if (row == NULL || setting_is_line(row) ||
+	    (row->given_offset != 0 && text[0] != '\0'))
 		return settings_set_line(settings, name, text, errmsg);
 	if (settings_parse(name, text, &number, errmsg) != 0)
 		return -1;

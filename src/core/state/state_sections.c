@@ -79,6 +79,8 @@ take_setting(struct settings *settings, const struct section_row *row)
 	const struct setting_row *setting = setting_named(row->key);
 	char errmsg[ERRMSG_MAX];
 
+	if (setting != NULL)
+		setting_mark_given(setting, settings, true);
 	return setting != NULL && setting_is_keyed(setting) &&
 	    settings_set_line(settings, row->key, row->value, errmsg) == 0;
 }
@@ -90,10 +92,12 @@ state_read_keyed_settings(struct state *state)
 	struct section_row row;
 	size_t at = 0;
 
-	SETTING_EACH(setting)
+	SETTING_EACH(setting) {
+		setting_mark_given(setting, &state->settings, false);
 		if (setting_is_keyed(setting))
 			(void)settings_set_line(&state->settings, setting->name,
 			    "", errmsg);
+	}
 	while (section_next(&state->sections, SECTION_SETTINGS, &at, &row))
 		(void)take_setting(&state->settings, &row);
 }
