@@ -4,7 +4,7 @@
 #   make coverage [G=groups]    the lines of each folder that those tests reach
 #   make unit [T=raft]      regress/unit/*_test.c and *.t
 #   make tap [T=040]        regress/t/*.t whose name begins with T
-#   make torture [MINUTES=10] [SEED=n] [MODE=required|preferred|async]
+#   make torture [MINUTES=10] [SEED=n] [MODE=auto|required|preferred|async]
 #                           faults at random on three real nodes
 #   make marathon [N=100]    one failover after the other, each has to heal
 #   make rewinds [RUNS=50]   random rewinds, each compared with its source

@@ -15,7 +15,7 @@ use Test::More;
 use Torture;
 
 my $seed = $ENV{TORTURE_SEED} // 1 + int rand 1_000_000;
-my $mode = $ENV{TORTURE_MODE} // 'preferred';
+my $mode = $ENV{TORTURE_MODE} // 'auto';
 my $torture = Torture->new($seed, $mode);
 my $whole = eval { $torture->run($ENV{TORTURE_SECONDS} // 60); 1 };
 

@@ -4,6 +4,7 @@
  */
 #include "control_sites.h"
 
+#include "core/durability.h"
 #include "core/sites.h"
 #include "core/tags.h"
 
@@ -29,10 +30,13 @@ round_trip_us(const struct request *r, const struct member *member,
 	return hearing->report.more.site.round_trip_us;
 }
 
-/* Returns the round trip to the last of the "needed" nearest standbys, or 0. */
+/*
+ * Returns the round trip to the last of the "needed" nearest standbys, or 0.  A
+ * cascading standby acknowledges only for a number that the operator has given.
+ */
 static uint32_t
-commit_wait_us(const struct request *r, int64_t needed, const char *except_site,
-    const char **site)
+commit_wait_us(const struct request *r, int64_t needed, int64_t given,
+    const char *except_site, const char **site)
 {
 	const struct state *state = &r->local->state;
 	uint32_t best = 0;
@@ -46,7 +50,9 @@ commit_wait_us(const struct request *r, int64_t needed, const char *except_site,
 			const uint32_t other = round_trip_us(r,
 			    &state->members[j], except_site);
 
-			as_near += other != 0 && other <= us;
+			as_near += other != 0 && other <= us &&
+			    (needed <= given ||
+				tag_wanted_upstream(&state->members[j]) == 0);
 		}
 		if (as_near >= needed && (best == 0 || us < best)) {
 			best = us;
@@ -56,16 +62,34 @@ commit_wait_us(const struct request *r, int64_t needed, const char *except_site,
 	return best;
 }
 
+static uint32_t
+count_data_sites(const struct state *state)
+{
+	const char *names[MEMBERS_MAX];
+	const uint32_t count = sites_list(state, names);
+	uint32_t with_data = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		with_data += sites_standbys_outside(state, names[i], 0) <
+		    sites_standbys_outside(state, "", 0);
+	return with_data;
+}
+
 static json_t *
 describe_cost(const struct request *r, const struct settings *wanted)
 {
 	const struct state *state = &r->local->state;
 	const char *site = "";
+	const int64_t needed =
+	    setting_is_default(setting_named("sync_standbys"), wanted) ?
+	    durability_standbys_awaited(state, count_data_sites(state) - 1) :
+	    wanted->sync_standbys;
 	const uint32_t now_us = state->sync.k == 0 ?
 	    0 :
-	    commit_wait_us(r, state->sync.k, "", &site);
-	const uint32_t then_us = commit_wait_us(r, wanted->sync_standbys,
-	    sites_of_primary(state), &site);
+	    commit_wait_us(r, state->sync.k, state->settings.sync_standbys, "",
+		&site);
+	const uint32_t then_us = commit_wait_us(r, needed,
+	    wanted->sync_standbys, sites_of_primary(state), &site);
 
 	if (then_us == 0)
 		return json_string(
@@ -101,19 +125,6 @@ requires_remote(const struct settings *settings)
 	    settings->durability == DURABILITY_REQUIRED;
 }
 
-static uint32_t
-count_data_sites(const struct state *state)
-{
-	const char *names[MEMBERS_MAX];
-	const uint32_t count = sites_list(state, names);
-	uint32_t with_data = 0;
-
-	for (uint32_t i = 0; i < count; i++)
-		with_data += sites_standbys_outside(state, names[i], 0) <
-		    sites_standbys_outside(state, "", 0);
-	return with_data;
-}
-
 bool
 sync_site_allows(struct request *r, const struct settings *wanted)
 {
@@ -140,7 +151,7 @@ sync_site_allows(struct request *r, const struct settings *wanted)
 		json_object_set_new(r->args, WARNING,
 		    json_string("Durability is required and only two sites "
 				"have data, so the loss of either site stops "
-				"commits. With durability=preferred, commits "
+				"commits. With durability=auto, commits "
 				"would go on in the remaining site."));
 	return true;
 }
