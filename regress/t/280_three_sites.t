@@ -82,7 +82,7 @@ $t->row('the link to the other site' => sub {
 
 	$t->cut($far);
 	$t->says($before->{primary}, qr/^1: .*commits do not wait for another site/,
-	    'preferred falls back, and status says so');
+	    'commits fall back, and status says so');
 	ok($ledger->wait_more(10, 60, $site), 'the primary goes on');
 	like($t->said($before->{primary}, qw(config set durability=required)),
 	    qr/^3: .*--force/, 'required is refused while the site is missing');
@@ -100,7 +100,7 @@ $t->row('the link to the other site' => sub {
 	    'required lets commits wait');
 	$t->heal($far);
 	$t->settle;
-	$t->configure('durability=preferred');
+	$t->configure('durability=auto');
 	$t->is_same_reign($before);
 });
 
@@ -127,6 +127,8 @@ $t->row('the link is cut during a switchover' => sub {
 $t->row("the primary's site, with sync_site = any" => sub {
 	$t->configure('sync_site=any');
 	$t->said('n1', 'switchover', 'n1', '--yes') if $t->primary !~ /n[12]/;
+	expect('failover');
+	$t->configure('sync_standbys=1');
 	my ($before) = expect('accept-data-loss');
 
 	$t->says('n1', qr/no automatic failover if site east is lost/, 'a warning');
