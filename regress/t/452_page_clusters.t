@@ -119,9 +119,8 @@ subtest 'another web site' => sub {
 	$t->shows('body', qr/add the name to http_names/,
 	    'a name of its own that leads to the agent gets no page');
 	is($t->get_as('n1', 'stranger.example', $_), 403, "... nor $_")
-	    for qw(/ui/data /ui/clusters /ui/curves /ui/explain);
-	is($t->get_as('n1', 'stranger.example', $_), 200, "$_ answers to any name")
-	    for qw(/primary /metrics);
+	    for qw(/ui/data /ui/clusters /ui/curves /ui/explain /metrics);
+	is($t->get_as('n1', 'stranger.example', '/primary'), 200, 'a check answers to any name');
 	$t->configure('n1', 'http_names = "stranger.example";');
 	$t->wait_until(sub { $t->get_as('n1', 'stranger.example', '/ui') == 200 }, 10,
 	    'the name');

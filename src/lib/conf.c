@@ -158,7 +158,7 @@ static const struct conf_key keys[] = {
 	    "empty disables them",
 	    AT(http) },
 	{ "http_names", TYPE_NAMES, "", 0, FIT(http_names),
-	    "additional host names under which browsers may request /ui",
+	    "additional host names for /ui, /cluster and /metrics",
 	    AT(http_names) },
 	{ "http_clusters", TYPE_CLUSTERS, "", 0, FIT(http_clusters),
 	    "clusters to list in the web UI; for each cluster, give the HTTP "

@@ -51,15 +51,17 @@ struct get {
 /* Requests that wait for name resolution.  The first is being resolved. */
 static struct get *resolve_queue;
 
+/* An agent refuses a Host header with a name that it does not know. */
 static int
-make_request(struct get_request *request, const char *address, const char *path)
+make_request(struct get_request *request, const char *address, const char *path,
+    bool names_host)
 {
 	char errmsg[ERRMSG_MAX];
 
 	snprintf(request->text, sizeof(request->text),
-	    "GET %.100s HTTP/1.0\r\n"
-	    "Host: %s\r\n\r\n",
-	    path, address);
+	    "GET %.100s HTTP/1.0\r\n%s%s%s\r\n", path,
+	    names_host ? "Host: " : "", names_host ? address : "",
+	    names_host ? "\r\n" : "");
 	return conf_split_address(address, DEFAULT_PORT, request->host,
 	    sizeof(request->host), request->port, sizeof(request->port),
 	    errmsg);
@@ -271,7 +273,8 @@ http_get(uv_loop_t *loop, const char *address, const char *path,
 {
 	struct get *get = calloc(1, sizeof(*get));
 
-	if (get == NULL || make_request(&get->request, address, path) != 0 ||
+	if (get == NULL ||
+	    make_request(&get->request, address, path, false) != 0 ||
 	    uv_tcp_init(loop, &get->tcp) != 0) {
 		free(get);
 		return -1;
@@ -299,7 +302,7 @@ http_get_blocking(const char *address, const char *path, int timeout_ms,
 	size_t len = 0;
 	ssize_t n;
 
-	if (make_request(&request, address, path) != 0 ||
+	if (make_request(&request, address, path, true) != 0 ||
 	    getaddrinfo(request.host, request.port, &hints, &found) != 0)
 		return NULL;
 	readable.fd = ip_connect(found, timeout_ms);

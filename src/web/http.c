@@ -10,11 +10,13 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <jansson.h>
+#include <limits.h>
 #include <microhttpd.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <uv.h>
 
 #include "consensus/coordinator.h"
@@ -29,6 +31,7 @@
 #include "lib/workers.h"
 #include "net/control.h"
 #include "status/status.h"
+#include "ui_host.h"
 #include "web/ui.h"
 
 #define BUSY_COUNT	8	/* more, and no browser keeps its own open */
@@ -38,6 +41,12 @@
 #define VIEWERS_MAX	16	/* that wait for the coordinator */
 #define RETRY_MS	5000
 #define NEWCOMER_MS	5000	/* this agent has just begun */
+
+#define UNKNOWN_HOST							\
+	"This agent does not recognize the host name in the URL, and "	\
+	"shows nothing, so that other web sites cannot read it.  Use "	\
+	"the host's IP address, or add the name to http_names in "	\
+	"failoverd.conf and send the agent SIGHUP.\n"
 
 /* Somebody who asked for /cluster; the coordinator alone sees all of it. */
 struct viewer {
@@ -247,6 +256,17 @@ respond_json(struct MHD_Connection *connection, unsigned code, json_t *json)
 	return respond(connection, code, "application/json", text);
 }
 
+static bool
+is_for_known_host(const struct http *http, struct MHD_Connection *connection)
+{
+	char own_name[HOST_NAME_MAX + 1] = "";
+
+	(void)gethostname(own_name, sizeof(own_name) - 1);
+	return ui_host_is_allowed(MHD_lookup_connection_value(connection,
+	    MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST), own_name,
+	    &http->local->conf, &http->local->state);
+}
+
 /* "tag_region=eu" */
 static enum MHD_Result
 take_tag(void *arg, enum MHD_ValueKind kind, const char *key,
@@ -346,6 +366,10 @@ health(struct http *http, struct MHD_Connection *connection,
 		snprintf(why, sizeof(why), "the check is for another cluster");
 	} else
 		code = serve_haproxy(http, connection, path, code);
+	/* A load balancer may send any name, and needs only the status. */
+	if (!is_for_known_host(http, connection))
+		return respond(connection, (unsigned)code, "text/plain",
+		    strdup(UNKNOWN_HOST));
 	said = json_pack("{s:s,s:s,s:s,s:s,s:o}", "cluster",
 	    http->local->conf.cluster, "node", http->local->conf.node, "role",
 	    facts.primary ? "primary" : facts.standby ? "replica" :
@@ -565,6 +589,9 @@ on_request(void *arg, struct MHD_Connection *connection, const char *url,
 	path = http_path_of(url);
 	if (path != HTTP_PATH_COUNT)
 		return health(http, connection, path);
+	if (!is_for_known_host(http, connection))
+		return respond(connection, MHD_HTTP_FORBIDDEN, "text/plain",
+		    strdup(UNKNOWN_HOST));
 	if (strcmp(url, "/metrics") == 0)
 		return metrics(http, connection);
 	if (strcmp(url, "/cluster") == 0)

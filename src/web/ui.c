@@ -7,10 +7,8 @@
  */
 #include "web/ui.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/backups.h"
 #include "lib/agent_parts.h"
@@ -19,7 +17,6 @@
 #include "status/history.h"
 #include "status/status.h"
 #include "ui_clusters.h"
-#include "ui_host.h"
 #include "ui_line.h"
 #include "ui_page.h"
 #include "ui_source.h"
@@ -27,12 +24,6 @@
 #define HISTORY_SHOWN  10
 #define RECENT_MINUTES 3
 #define OWN_LINE_MS    10000
-
-#define UNKNOWN_HOST                                                           \
-	"This agent does not recognize the host name in the "                  \
-	"URL, and refuses the request so that other web sites cannot read "    \
-	"the web UI.  Use the host's IP address, or add the name to "          \
-	"http_names in failoverd.conf and send the agent SIGHUP.\n"
 
 enum {
 	SOURCE_DATA,
@@ -213,16 +204,8 @@ ui_has_path(const char *path)
 enum MHD_Result
 ui_answer(struct ui *ui, const struct ui_request *request)
 {
-	const struct local *local = ui->parts->local;
 	unsigned number = source_of(request->path);
-	char own_name[HOST_NAME_MAX + 1] = "";
 
-	(void)gethostname(own_name, sizeof(own_name) - 1);
-	if (!ui_host_is_allowed(MHD_lookup_connection_value(request->connection,
-				    MHD_HEADER_KIND, "Host"),
-		own_name, &local->conf, &local->state))
-		return respond(request, MHD_HTTP_FORBIDDEN, "text/plain", NULL,
-		    UNKNOWN_HOST);
 	if (number == SOURCES) {
 		if (ui->policy[0] == '\0')
 			ui_page_policy(ui->policy);

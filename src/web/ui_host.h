@@ -1,5 +1,5 @@
 /*
- * ui_host.h - the host names under which the web UI may be requested.
+ * ui_host.h - the host names under which the agent shows anything over HTTP.
  *
  * Any web site can point one of its own names at this agent, and a browser then
  * lets the site read the answers (DNS rebinding).  The Host header reveals that
