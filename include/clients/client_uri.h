@@ -39,13 +39,15 @@ struct client_target {
 void client_add_server(struct client_target *target, const char *host,
     json_int_t port);
 /*
- * Returns true if a node of the status is a delayed standby.  It has old data and
- * old passwords, and a driver gives up at the first host that refuses its login.
+ * Returns why a node of the status is not listed, or NULL.  A delayed standby has old
+ * passwords, and a driver gives up at the first host that refuses its login.  One
+ * that gives wrong answers stays in a writer's list, because it may be repaired.
  */
-bool client_is_delayed(const json_t *node);
+const char *client_why_left_out(const struct client_target *target,
+    const json_t *node);
 /*
  * Adds the cluster's virtual IP if the status has one and all_nodes is false,
- * and otherwise all data nodes but the delayed standbys.
+ * and otherwise all data nodes that are not left out.
  */
 void client_choose_servers(struct client_target *target, const json_t *status,
     bool all_nodes);

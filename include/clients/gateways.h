@@ -29,7 +29,8 @@ typedef bool gateway_offer_fn(const struct control_parts *parts);
 
 /* Reads the secrets that the user has given to this node, so it blocks. */
 struct gateways *gateways_new(const struct control_parts *parts,
-    gateway_offer_fn *offers_writes, gateway_offer_fn *offers_reads);
+    gateway_offer_fn *offers_writes, gateway_offer_fn *offers_reads,
+    gateway_offer_fn *is_unreadable);
 void gateways_listen(struct gateways *gateways, struct peers *port);
 void gateways_turn(struct gateways *gateways);
 /* Adds the pooling gateways to what pooler_fill_report() has filled in. */

@@ -10,6 +10,7 @@
  *   "changed", "unused"	{description: true} of collations that have another
  *		version than the recorded one, with and without indexes
  *   "unrecorded"	the same of databases that have no recorded version
+ *   "sorting"	{"DATABASE/COLLATION": version} of those that indexes use, by OID
  *   "libc"	the version of the C library
  *   "edited_us"	when one of the files was last changed
  */

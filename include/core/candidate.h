@@ -19,9 +19,11 @@
 #define CANDIDATE_RULE_LIST(X)						\
 	X(1, "eligible: a running standby with a known WAL position and free " \
 	    "space for WAL, whose last order has not failed; not tagged " \
-	    "no_failover, nor apply_delay unless requested")		\
+	    "no_failover; unless requested, without apply_delay and "	\
+	    "without a collation version that would damage indexes")	\
 	X(2, "clients can reach it, as far as is known")		\
-	X(3, "no corrupt pages, as far as is known, or requested")	\
+	X(3, "no corrupt pages and the last primary's collation "	\
+	    "versions, as far as is known, or requested")		\
 	X(4, "in the last primary's site and with most of its logical "	\
 	    "slots, or requested: only where standbys differ in that, "	\
 	    "and at most 16 MB behind")					\

@@ -11,10 +11,17 @@
 #include "core/state.h"
 #include "core/view.h"
 
-#define COLLATIONS_KEY "indexes"
+#define COLLATIONS_KEY	  "indexes"
+#define COLLATION_DIFFERS "it sorts text by another collation version"
 
 /* Returns true if the node has corrupt pages, or is still looking for them. */
 bool corruption_is_reported(const struct report *report);
+/*
+ * Returns why queries on the member are known to fail or to miss rows, or NULL.
+ * Everything that hands out nodes to readers asks this function.
+ */
+const char *corruption_why_unreadable(const struct state *state,
+    uint32_t member_id, const struct report *report);
 /*
  * Returns when a backup or its verification last found corrupt pages on the node,
  * or 0.  text may be NULL.
@@ -55,5 +62,18 @@ struct collation_damage {
 /* Returns false if no damage is remembered. */
 bool collation_damage_find(const struct state *state,
     struct collation_damage *damage);
+/*
+ * Returns true if the member is known to sort the text of an index otherwise than
+ * the last primary, which has written the indexes.
+ */
+bool collation_differs(const struct state *state, uint32_t member_id,
+    const struct report *report);
+/*
+ * Returns true if the member's writes would damage indexes, so that only an
+ * operator may promote it.  The way back to the recorded versions stays open
+ * while the primary has others, because the indexes need a rebuild either way.
+ */
+bool collation_bars_promotion(const struct state *state, uint32_t member_id,
+    const struct report *report);
 
 #endif

@@ -35,6 +35,7 @@ struct gateway_news {
 	long long node_id; /* likewise 0 */
 	bool is_backed;	   /* by a majority */
 	bool serves_writes, serves_reads;
+	bool is_unreadable; /* a standby whose readers' sessions must end */
 	bool has_read_hba;
 	char trusting_rule[TEXT_MAX_LEN + 1]; /* see haproxy_file.h */
 };

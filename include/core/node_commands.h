@@ -21,6 +21,9 @@ bool node_judge_restart(const struct decide_input *in,
 /* Judges the node that a switchover or a failover names. */
 bool node_judge_named(const struct decide_input *in,
     const struct member *member, struct database_verdict *verdict);
+/* Refuses a new primary whose collation versions would damage indexes. */
+bool node_judge_collation(const struct decide_input *in,
+    const struct member *member, struct database_verdict *verdict);
 /* Judges the target of a switchover; 0 means that none was found. */
 bool node_judge_target(const struct decide_input *in, uint32_t target_id,
     bool at_once, bool is_forced, struct database_verdict *verdict);

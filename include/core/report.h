@@ -506,6 +506,13 @@ struct report_integrity {
 	char index_database[64];	/* of the lowest */
 };
 
+/* Whether a standby's host has the collation versions of the primary's host. */
+struct report_sorting {
+	uint64_t epoch;		/* of that primary; 0 = they were not compared */
+	bool differs;		/* in a collation that an index uses */
+	bool is_unchecked;	/* A new postmaster's are being read. */
+};
+
 enum turn_wish_kind {
 	WISH_NONE,
 	WISH_WINDOW,		/* a turn in the maintenance window */
@@ -566,7 +573,8 @@ struct report_window {
 	X(28, proofs)							\
 	X(29, remedy)							\
 	X(30, integrity)						\
-	X(32, window)
+	X(32, window)							\
+	X(33, sorting)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

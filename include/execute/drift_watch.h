@@ -36,6 +36,12 @@ struct drift_watch {
 	pid_t scanned_postmaster;
 	uint64_t scanned_epoch;
 	struct report_integrity indexes; /* only its fields about indexes */
+	uint64_t first_scan; /* the round that first scanned this postmaster */
+	/* the "sorting" of the primary's last summary, and that primary's epoch */
+	json_t *primary_sorting;
+	uint64_t primary_epoch;
+	struct report_sorting sorting;
+	uint64_t damage_epoch; /* this epoch while indexes are suspect, or 0 */
 	/* epoch and configuration version for which "found" is valid */
 	uint64_t epoch, version;
 };

@@ -206,7 +206,8 @@ enum finding_judge {
 	X(no_lease, DEGRADED, "explain", \
 	    "the primary does not hold the lease") \
 	X(takeover_barred, DEGRADED, "", \
-	    "a tag or maintenance keeps the node from taking over") \
+	    "a tag, maintenance or a collation keeps the node from taking " \
+	    "over") \
 	X(takeover_lossy, DEGRADED, "failover --accept-data-loss --dry-run", \
 	    "no node can take over without a possible loss of commits") \
 	X(slow_start, WARNING, "", \

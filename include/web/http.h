@@ -26,6 +26,9 @@ struct http_facts {
 	bool gated;		/* the restart gate keeps clients out */
 	bool barred;		/* a fault makes new sessions fail */
 	bool damaged;		/* files of the data directory are missing */
+	const char *unreadable;	/* see corruption_why_unreadable() */
+	bool unchecked;		/* its collations are still being read */
+	bool followed;		/* another server streams from it */
 	bool standby;		/* in recovery */
 	bool streaming;		/* from an upstream */
 	bool paused;		/* its replay is */
@@ -123,6 +126,8 @@ void	http_stop(struct http *http);
 bool	http_offers_primary(const struct control_parts *parts);
 /* The same for /replica?lag=16MB. */
 bool	http_offers_reads(const struct control_parts *parts);
+/* Whether this node is a standby that is known to give wrong answers. */
+bool	http_is_unreadable(const struct control_parts *parts);
 
 /* The numeric address that http listens on; "" if none, or if http is NULL. */
 const char *http_bound_host(const struct http *http);

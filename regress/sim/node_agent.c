@@ -161,8 +161,13 @@ fill_report(struct agent_services *services, struct report *report)
 	    node_served(services)->has_subscription;
 	if (node_served(services)->has_corrupt_pages)
 		report->more.integrity.pages = PAGES_CORRUPT;
+	report->more.sorting.is_unchecked =
+	    node_served(services)->checks_collations;
 	report->more.integrity.sorts_otherwise =
-	    node_served(services)->sorts_otherwise;
+	    node_served(services)->sorts_otherwise &&
+	    !report->more.sorting.is_unchecked;
+	/* A scan of the first epoch is complete, but never shows a rebuild. */
+	report->more.integrity.index_epoch = !report->more.sorting.is_unchecked;
 	if (node_served(services)->configured_differently)
 		report->more.differences.epoch = 1;
 	if (!node_served(services)->rewinds_in_place)

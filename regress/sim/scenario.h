@@ -113,6 +113,7 @@
 	X(setting_reset)						\
 	/* scenario_corruption.c */					\
 	X(corrupt_standby) X(corrupt_primary) X(other_collation)	\
+	X(upgraded_standby) X(upgraded_standbys)			\
 	X(files_removed_standbys_first)					\
 	/* scenario_sweep.c */						\
 	X(seal_host_dies) X(seal_agent_dies) X(seal_coordinator_dies)	\

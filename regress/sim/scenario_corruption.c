@@ -104,3 +104,63 @@ scenario_other_collation(void)
 	expect(collation_damage_find(sim.truth, &damage),
 	    "the damage outlasts the switch back and the repair of the host");
 }
+
+/*
+ * Only the upgraded standby has all commits.  At point 1 it has just started,
+ * and does not know its collations yet.
+ */
+static void
+pass_commits_on_at(uint32_t point)
+{
+	struct node *old, *upgraded, *other;
+
+	world(3, DURABILITY_REQUIRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	upgraded = standby(0);
+	other = standby(1);
+	upgraded->sorts_otherwise = true;
+	upgraded->checks_collations = point == 1;
+	run_ms(2000);
+	cut_link(old, other);
+	run_ms(500);
+	expect(acknowledged_without(other) > 0, "the other one is behind");
+	node_crash_host(old);
+	until(is_sealing, 20000, "the seal");
+	run_ms(2000);
+	upgraded->checks_collations = false;
+	until(is_serving_second, 20000, "a second epoch");
+	expect(primary() == other, "the standby with the old library leads");
+	expect(acknowledged_without(other) == 0, "and has every commit");
+	end_well();
+}
+
+void
+scenario_upgraded_standby(void)
+{
+	sweep(2, pass_commits_on_at);
+}
+
+void
+scenario_upgraded_standbys(void)
+{
+	struct node *old, *first, *second;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	first = standby(0);
+	second = standby(1);
+	first->sorts_otherwise = second->sorts_otherwise = true;
+	run_ms(2000);
+	node_crash_host(old);
+	run_ms(20000);
+	expect(primary() == old, "no upgraded standby is promoted by itself");
+	wanted = first;
+	order_failover(first->id);
+	until(is_led_by_wanted, 20000, "the operator's failover");
+	node_boot_host(old);
+	run_ms(15000);
+	node_crash_host(first);
+	wanted = second;
+	until(is_led_by_wanted, 20000, "a failover to the host that is alike");
+	end_well();
+}

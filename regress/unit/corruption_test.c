@@ -1,6 +1,6 @@
 /*
  * corruption_test.c - whose turn it is to verify its pages, which node may be
- * copied, and for how long damage by another collation is remembered.
+ * copied, read or promoted, and for how long damage by another collation is remembered.
  */
 #include "core/corruption.h"
 
@@ -127,11 +127,85 @@ test_collations(void)
 	ok(!is_remembered(), "until all are rebuilt");
 }
 
+static bool
+is_unreadable(uint32_t id)
+{
+	return corruption_why_unreadable(&w.state, id, report_of(id)) != NULL;
+}
+
+static bool
+is_barred(uint32_t id)
+{
+	return collation_bars_promotion(&w.state, id, report_of(id));
+}
+
+static uint32_t
+promoted(uint32_t named_id)
+{
+	say_all();
+	trace_reset(&w.trace);
+	return decide_dry_run(&w.input, named_id, false, &w.trace);
+}
+
+static void
+test_corrupt_successor(void)
+{
+	begin();
+	part_of(2)->pages = PAGES_CORRUPT;
+	part_of(3)->pages = PAGES_SUSPECTED;
+	say_all();
+	ok(!is_unreadable(1) && is_unreadable(2) && is_unreadable(3),
+	    "corrupt pages keep readers away");
+	is_int(decide_planned_successor(&w.input), 0,
+	    "a sound primary does not hand over to such a node");
+	is_int(decide_heir(&w.input, LSN(0)), 0, "nor does it inherit");
+	part_of(1)->pages = PAGES_CORRUPT;
+	say_all();
+	ok(decide_planned_successor(&w.input) != 0, "a corrupt primary does");
+}
+
+static void
+test_upgraded_standbys(void)
+{
+	begin();
+	part_of(2)->sorts_otherwise = true;
+	ok(is_unreadable(2) && is_barred(2),
+	    "without a comparison, the recorded versions count");
+	is_int(promoted(0), 3, "the other standby is promoted");
+	report_of(3)->more.sorting = (struct report_sorting){ 1, true, false };
+	ok(is_unreadable(3) && is_barred(3),
+	    "a comparison needs no recorded version");
+	is_int(promoted(0), 0, "neither is promoted");
+	is_int(decide_successor(&w.input), 0, "or handed over to");
+	is_int(promoted(3), 3, "unless the operator names it");
+	report_of(2)->more.sorting.epoch = 1;
+	ok(!is_unreadable(2) && promoted(0) == 2,
+	    "a standby that sorts like the primary does no harm");
+}
+
+static void
+test_upgraded_primary(void)
+{
+	begin();
+	report_of(1)->postmaster_start_us = 1;
+	part_of(1)->sorts_otherwise = part_of(3)->sorts_otherwise = true;
+	ok(is_remembered() && !is_unreadable(1) && !is_unreadable(3),
+	    "before the rebuild, hosts like the primary's serve readers");
+	ok(!is_unreadable(2), "a standby without a scan is not suspected");
+	part_of(2)->index_epoch = 1;
+	ok(is_unreadable(2) && !is_barred(2),
+	    "an old host gets no readers, but is a way back");
+	is_int(promoted(0), 3, "which is the last choice");
+}
+
 int
 main(void)
 {
 	test_turns();
 	test_sources();
 	test_collations();
+	test_corrupt_successor();
+	test_upgraded_standbys();
+	test_upgraded_primary();
 	return done_testing();
 }

@@ -159,6 +159,33 @@ test_stale(void)
 	    "but it lives");
 }
 
+static void
+test_wrong_answers(void)
+{
+	static const enum http_path reading[] = { HTTP_REPLICA, HTTP_SYNC,
+		HTTP_READ_ONLY, HTTP_READ_ONLY_SYNC, HTTP_READINESS };
+	struct http_facts f = facts_of(SYNC_STANDBY);
+
+	f.unreadable = "it has corrupt pages";
+	for (size_t i = 0; i < sizeof(reading) / sizeof(reading[0]); i++)
+		is_int(http_judge(&f, reading[i], &nothing, why), 503,
+		    http_path_name(reading[i]));
+	is_int(http_judge(&f, HTTP_HEALTH, &nothing, why), 200, "it lives");
+	f = facts_of(ASYNC_STANDBY);
+	f.unchecked = true;
+	is_int(http_judge(&f, HTTP_ASYNC, &nothing, why), 503,
+	    "readers wait for the check of the collations");
+	f = facts_of(PRIMARY);
+	f.unreadable = "it has corrupt pages";
+	is_int(http_judge(&f, HTTP_READ_ONLY, &nothing, why), 200,
+	    "a primary that is alone keeps its readers");
+	f.followed = true;
+	is_int(http_judge(&f, HTTP_READ_ONLY, &nothing, why), 503,
+	    "but leaves them to a standby");
+	is_int(http_judge(&f, HTTP_PRIMARY, &nothing, why), 200,
+	    "and keeps its writers");
+}
+
 /* Ready is who has caught up, as far as it is asked for. */
 static void
 test_readiness(void)
@@ -231,6 +258,7 @@ main(void)
 	test_paths();
 	test_lag();
 	test_stale();
+	test_wrong_answers();
 	test_readiness();
 	test_tags();
 	return done_testing();

@@ -31,12 +31,17 @@ client_add_server(struct client_target *target, const char *host,
 	    json_pack("{s:s,s:I}", "host", host, "port", port));
 }
 
-bool
-client_is_delayed(const json_t *node)
+const char *
+client_why_left_out(const struct client_target *target, const json_t *node)
 {
-	return json_object_get(json_object_get(node, "tags"), "apply_delay") !=
-	    NULL &&
-	    strcmp(json_text(node, "role"), "primary") != 0;
+	if (strcmp(json_text(node, "role"), "primary") == 0)
+		return NULL;
+	if (json_object_get(json_object_get(node, "tags"), "apply_delay") !=
+	    NULL)
+		return "it has the tag apply_delay";
+	return target->read_only ?
+	    json_string_value(json_object_get(node, "unreadable")) :
+	    NULL;
 }
 
 void
@@ -54,7 +59,7 @@ client_choose_servers(struct client_target *target, const json_t *status,
 	}
 	json_array_foreach(json_object_get(status, "nodes"), i, node) {
 		host = json_string_value(json_object_get(node, "host"));
-		if (host != NULL && !client_is_delayed(node) &&
+		if (host != NULL && client_why_left_out(target, node) == NULL &&
 		    strcmp(json_text(node, "role"), "witness") != 0)
 			client_add_server(target, host,
 			    json_number_of(node, "port"));

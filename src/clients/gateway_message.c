@@ -25,7 +25,7 @@ const struct json_field gateway_news_fields[] = { NEWS(DIGITS, generation),
 	NEWS(FLAG, is_backed), NEWS(FLAG, serves_writes),
 	NEWS(FLAG, serves_reads), NEWS(FLAG, has_read_hba),
 	NEWS(BYTES, trusting_rule), NEWS(NUMBER, primary_id),
-	NEWS(NUMBER, node_id), { 0 } };
+	NEWS(NUMBER, node_id), NEWS(FLAG, is_unreadable), { 0 } };
 
 #define REPORT(type, member) JSON_FIELD(type, struct gateway_report, member)
 const struct json_field gateway_report_fields[] = { REPORT(BYTES, name),

@@ -65,7 +65,7 @@ struct gateway_caller {
 struct gateways {
 	const struct control_parts *parts;
 	struct local *local;
-	gateway_offer_fn *offers_writes, *offers_reads;
+	gateway_offer_fn *offers_writes, *offers_reads, *is_unreadable;
 	struct peers *port;
 	struct gateway_seeds seeds;
 	char secrets[2][SECRET_CHOICES]
@@ -178,6 +178,7 @@ gather_news(const struct gateways *g, struct gateway_news *news)
 		.pause_max_ms = (uint32_t)(state->settings.pause_wait_ms +
 		    GATEWAY_HOLD_MS),
 		.serves_reads = g->offers_reads(g->parts),
+		.is_unreadable = g->is_unreadable(g->parts),
 		.has_read_hba = g->facts.found != NULL };
 	if (state_running_job(state, JOB_UPGRADE) != NULL)
 		news->pause_max_ms += (uint32_t)
@@ -669,7 +670,7 @@ gateways_listen(struct gateways *g, struct peers *port)
 
 struct gateways *
 gateways_new(const struct control_parts *parts, gateway_offer_fn *offers_writes,
-    gateway_offer_fn *offers_reads)
+    gateway_offer_fn *offers_reads, gateway_offer_fn *is_unreadable)
 {
 	struct gateways *g = calloc(1, sizeof(*g));
 
@@ -680,6 +681,7 @@ gateways_new(const struct control_parts *parts, gateway_offer_fn *offers_writes,
 	g->lost = json_object();
 	g->offers_writes = offers_writes;
 	g->offers_reads = offers_reads;
+	g->is_unreadable = is_unreadable;
 	read_given_secret(g, false, GATEWAY_SECRET_VARIABLE,
 	    g->local->conf.gateway_secret_file);
 	read_given_secret(g, true, POOL_SECRET_VARIABLE,

@@ -74,6 +74,12 @@ static const char databases_sql[] =
 	"  ARRAY(SELECT id::oid FROM collations WHERE actual IS NOT NULL)"     \
 	" HAVING count(file) > 0"
 
+/* Gives the host's version of each collation that an index uses. */
+#define SQL_VERSIONS                                                           \
+	" UNION ALL SELECT d.oid || '/' || id::oid, concat('=', actual)"       \
+	" FROM collations, pg_database d WHERE datname = current_database()"   \
+	"  AND indexes > 0 AND (actual IS NOT NULL OR object IS NULL)"
+
 /*
  * CREATE DATABASE fails if the collation of its template has changed.  It would
  * also wait for a session in the template, so none is opened.
@@ -160,9 +166,9 @@ drift_scan_databases(const struct postgres *pg, const char *first,
 	       *queue;
 	const char *sql = pg->major >= 15 ?
 	    COLLATIONS_WITH(COLLATIONS_DEFAULT)
-		SQL_MISSING SQL_CHANGED SQL_INDEXES SQL_TEMPLATES :
+		SQL_MISSING SQL_CHANGED SQL_VERSIONS SQL_INDEXES SQL_TEMPLATES :
 	    COLLATIONS_WITH(COLLATIONS_OLD_DEFAULT)
-		SQL_MISSING SQL_CHANGED SQL_INDEXES;
+		SQL_MISSING SQL_CHANGED SQL_VERSIONS SQL_INDEXES;
 	const monotime_t begun = monotime_now();
 	const char *name;
 
@@ -187,16 +193,27 @@ void
 drift_add_scanned(json_t *scanned, json_t *summary)
 {
 	const char *name, *text;
-	json_t *found, *kind;
+	json_t *found, *kind, *versions = json_object();
 
 	json_object_update_new(summary,
 	    json_pack("{s:{},s:{},s:{},s:{},s:s}", "missing", "changed",
 		"unused", "unrecorded", "libc", gnu_get_libc_version()));
 	json_object_foreach(scanned, name, found)
-		json_object_foreach(found, text, kind)
-			json_object_set_new(json_object_get(summary,
-						json_string_value(kind)),
-			    text, json_true());
+		json_object_foreach(found, text, kind) {
+			const char *word = json_string_value(kind);
+
+			/* PostgreSQL 13 and 14 may know no version of a locale. */
+			if (word[0] == '=')
+				json_object_set_new(versions, text,
+				    json_string(word[1] != '\0' ?
+					    word + 1 :
+					    gnu_get_libc_version()));
+			else
+				json_object_set_new(json_object_get(summary,
+							word),
+				    text, json_true());
+		}
+	json_object_set_new(summary, "sorting", versions);
 }
 
 bool

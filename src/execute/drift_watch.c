@@ -28,6 +28,8 @@
  */
 #define SCAN_MS	 39000
 #define QUERY_MS 3000
+/* Readers and a failover wait this long for the first scan of a postmaster. */
+#define FIRST_SCAN_MS 5000
 
 struct drift_round {
 	struct drift_watch *watch;
@@ -36,7 +38,7 @@ struct drift_round {
 	char database[64];
 	bool scan, hba_is_wrong, replaced;
 	uint64_t epoch, version;
-	json_t *summary;
+	json_t *summary, *primary_sorting;
 	/*
 	 * JSON text of this node's configuration summary, later replaced by the
 	 * primary's
@@ -77,6 +79,34 @@ continue_in_worker(struct drift_round *round, background_run_fn *run,
 
 /* ---- comparing ---- */
 
+/*
+ * The hosts' own versions are compared, because the recorded ones change with
+ * REFRESH VERSION, which each node's scan sees at another time.  A scan that has
+ * not reached every database cannot prove that the hosts sort alike.
+ */
+static void
+compare_sorting(struct drift_watch *watch, const json_t *summary)
+{
+	bool is_complete = watch->indexes.index_epoch != 0, differs = false;
+	json_t *own = json_object_get(summary, "sorting"), *version;
+	const char *key;
+
+	json_object_foreach(own, key, version) {
+		const json_t *other = json_object_get(watch->primary_sorting,
+		    key);
+
+		is_complete &= other != NULL;
+		differs |= other != NULL && !json_equal(version, other);
+	}
+	if (differs || is_complete)
+		watch->sorting = (struct report_sorting){
+			.epoch = watch->primary_epoch, .differs = differs
+		};
+	else if (!watch->sorting.differs)
+		watch->sorting.epoch = 0;
+	local_ask_turn(watch->keeper->server->local, TURN_REPORT);
+}
+
 static int
 compare_run(void *job, char *errmsg)
 {
@@ -90,6 +120,8 @@ compare_run(void *job, char *errmsg)
 	drift_compare(primary, round->summary, &round->found);
 	round->sorts_otherwise = drift_name_collations(primary, round->summary,
 	    round->collations, sizeof(round->collations));
+	round->primary_sorting = json_incref(json_object_get(primary,
+	    "sorting"));
 	json_decref(primary);
 	return 0;
 }
@@ -104,6 +136,10 @@ compare_done(void *job, const char *error)
 	const struct reign *reign = state_reign(&local->state);
 
 	(void)error;
+	json_decref(watch->primary_sorting);
+	watch->primary_sorting = round->primary_sorting;
+	watch->primary_epoch = round->epoch;
+	compare_sorting(watch, round->summary);
 	if (found->rules != RULES_SAME || found->setting_count > 0 ||
 	    found->missing[0] != '\0' || round->sorts_otherwise) {
 		found->epoch = round->epoch;
@@ -174,7 +210,9 @@ summarize_done(void *job, const char *error)
 	round->text = NULL;
 	watch->summarized = watch->begun;
 	watch->replaced = round->replaced ? round->postmaster : 0;
-	if (reign->primary_id == local_self(local))
+	compare_sorting(watch, round->summary);
+	if (reign->primary_id == local_self(local) ||
+	    state_phase(&local->state) != REIGN_OPEN)
 		end_round(round);
 	else
 		text_fetch(watch->keeper->asker, reign->name, "config-summary",
@@ -189,6 +227,7 @@ settings_answered(void *arg, const char *error, int row_count, int column_count,
 	struct drift_round *round = arg;
 
 	if (error != NULL || column_count != DRIFT_SETTINGS_COLUMNS) {
+		round->watch->scan_wanted |= round->scan;
 		end_round(round);
 		return;
 	}
@@ -224,6 +263,7 @@ begin_round(struct drift_watch *watch, struct drift_round *round)
 	if (round->postmaster != watch->scanned_postmaster) {
 		json_object_clear(watch->scanned);
 		watch->indexes = (struct report_integrity){ 0 };
+		watch->first_scan = watch->begun;
 	}
 	watch->scanned_postmaster = round->postmaster;
 	watch->scanned_epoch = round->epoch;
@@ -246,18 +286,46 @@ forget_if_outdated(struct drift_watch *watch, const struct local *local)
 {
 	const uint64_t epoch = state_reign(&local->state)->epoch;
 	struct collation_damage damage;
+	const uint64_t damage_epoch = collation_damage_find(&local->state,
+					  &damage) ?
+	    epoch :
+	    0;
 
-	if (watch->version == local->state.configuration.version &&
-	    watch->epoch == epoch)
-		return;
-	watch->version = local->state.configuration.version;
-	watch->epoch = epoch;
-	memset(&watch->found, 0, sizeof(watch->found));
-	watch->due = monotime_add_ms(local->now, SOON_MS);
-	/* An index counts as rebuilt only if that happens after the scan. */
-	if (state_reign(&local->state)->primary_id == local_self(local) &&
-	    collation_damage_find(&local->state, &damage))
+	if (watch->version != local->state.configuration.version ||
+	    watch->epoch != epoch) {
+		watch->version = local->state.configuration.version;
+		watch->epoch = epoch;
+		memset(&watch->found, 0, sizeof(watch->found));
+		watch->due = monotime_add_ms(local->now, SOON_MS);
+	}
+	/*
+	 * An index counts as rebuilt only if that happens after the scan, and the
+	 * standbys must know a new primary's collations before it can be lost.
+	 */
+	if (watch->damage_epoch != damage_epoch) {
+		watch->damage_epoch = damage_epoch;
 		watch->due = local->now;
+		watch->scan_wanted = true;
+	}
+}
+
+static bool
+is_answering(const struct server *server)
+{
+	return server->probe != NULL && guarded_is_running(server) &&
+	    server->was_answering;
+}
+
+/* A standby is scanned as soon as it answers, even while there is no primary. */
+static bool
+needs_first_scan(const struct drift_watch *watch)
+{
+	const struct server *server = watch->keeper->server;
+	const struct reign *reign = state_reign(&server->local->state);
+
+	return is_answering(server) && reign != NULL &&
+	    reign->primary_id != local_self(server->local) &&
+	    watch->scanned_postmaster != server_postmaster(server);
 }
 
 void
@@ -266,14 +334,14 @@ drift_watch_turn(struct drift_watch *watch)
 	const struct server *server = watch->keeper->server;
 	const struct local *local = server->local;
 	const bool open = state_phase(&local->state) == REIGN_OPEN;
-	const bool able = open && server->probe != NULL &&
-	    guarded_is_running(server) && server->was_answering;
+	const bool is_first = needs_first_scan(watch);
+	const bool able = is_first || (open && is_answering(server));
 	struct drift_round *round;
 
 	if (open)
 		forget_if_outdated(watch, local);
 	if (watch->begun != watch->ended ||
-	    (watch->wanted <= watch->ended &&
+	    (watch->wanted <= watch->ended && !is_first &&
 		(!able || monotime_before(local->now, watch->due))))
 		return;
 	watch->begun++;
@@ -284,7 +352,7 @@ drift_watch_turn(struct drift_watch *watch)
 		watch->ended = watch->summarized = watch->begun;
 		return;
 	}
-	watch->due = monotime_add_ms(local->now, ROUND_MS);
+	watch->due = monotime_add_ms(local->now, is_first ? SOON_MS : ROUND_MS);
 	begin_round(watch, round);
 }
 
@@ -304,6 +372,11 @@ drift_watch_fill_report(const struct drift_watch *watch, struct report *report)
 	    server_postmaster(watch->keeper->server))
 		report->more.integrity = watch->indexes;
 	report->more.differences = watch->found;
+	report->more.sorting = watch->sorting;
+	report->more.sorting.is_unchecked = needs_first_scan(watch) ||
+	    (watch->summarized < watch->first_scan &&
+		monotime_diff_ms(watch->keeper->server->local->now,
+		    watch->scanned_at) < FIRST_SCAN_MS);
 	memcpy(report->more.libraries.collations, watch->collations,
 	    sizeof(watch->collations));
 	report->more.program.replaced = watch->replaced != 0 &&

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "consensus/coordinator.h"
+#include "core/corruption.h"
 #include "core/database_commands.h"
 #include "core/decide_remedy.h"
 #include "core/forecast_run.h"
@@ -100,12 +101,13 @@ try_failover(const struct decide_input *input, uint32_t named_id, bool lossy)
 	return decide_dry_run(input, named_id, lossy, &input->scratch->trace);
 }
 
-/* Returns true if only the operator's own marks keep a node from taking over. */
+/* Returns true if only the operator's word is needed for a node to take over. */
 static bool
 advise_lifting(struct assessment *s, const struct decide_input *real,
     uint32_t at, bool lossy)
 {
 	const struct member *member = &s->state->members[at];
+	const struct hearing *hearing = view_of(s->view, member->id);
 	struct state *lifted = &real->scratch->state;
 	struct decide_input input = *real;
 	char command[COMMAND_MAX];
@@ -119,6 +121,11 @@ advise_lifting(struct assessment *s, const struct decide_input *real,
 	else if (member->apply_delay_ms != 0)
 		snprintf(command, sizeof(command),
 		    "failoverctl failover %s --dry-run", member->name);
+	else if (hearing != NULL &&
+	    collation_bars_promotion(s->state, member->id, &hearing->report))
+		snprintf(command, sizeof(command),
+		    "failoverctl failover %s --reindex-later --dry-run",
+		    member->name);
 	else
 		return false;
 	*lifted = *s->state;
@@ -133,9 +140,10 @@ advise_lifting(struct assessment *s, const struct decide_input *real,
 		.topic = member->name },
 	    "%s could take over%s, but it is %s", member->name,
 	    lossy ? " if a loss of data were accepted" : "",
-	    member->maintenance_us != 0 ? "in maintenance" :
-		member->no_failover	? "tagged no_failover" :
-					  "a delayed standby");
+	    member->maintenance_us != 0	    ? "in maintenance" :
+		member->no_failover	    ? "tagged no_failover" :
+		member->apply_delay_ms != 0 ? "a delayed standby" :
+					      "of another collation version");
 	return true;
 }
 

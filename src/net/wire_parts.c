@@ -353,6 +353,14 @@ format_integrity(struct codec *codec, struct report_integrity *part)
 	codec_string(codec, part->index_database, sizeof(part->index_database));
 }
 
+static void
+format_sorting(struct codec *codec, struct report_sorting *part)
+{
+	codec_u64(codec, &part->epoch);
+	codec_bool(codec, &part->differs);
+	codec_bool(codec, &part->is_unchecked);
+}
+
 /* ---- the table of parts, generated from REPORT_PART_LIST ---- */
 
 #define X(tag, name)                                                           \

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/corruption.h"
 #include "core/lag.h"
 #include "core/late_commits.h"
 #include "core/proof.h"
@@ -265,8 +266,13 @@ add_heard(const struct assessment *s, json_t *node,
 	const bool reachable = judged->reachable;
 	const uint32_t upstream_id = r->upstream_id != 0 ? r->upstream_id :
 							   s->reign->primary_id;
+	const char *unreadable = corruption_why_unreadable(s->state,
+	    judged->member->id, r);
 	bool standby = r->pg_role == PG_ROLE_STANDBY;
 
+	if (standby && unreadable != NULL)
+		json_object_set_new(node, "unreadable",
+		    json_string(unreadable));
 	json_object_set_new(node, "state", json_string(judged->state));
 	json_object_set_new(node, "timeline", json_known(r->timeline, 0));
 	json_object_set_new(node, "lsn",

@@ -20,9 +20,12 @@
 #include <uv.h>
 
 #include "consensus/coordinator.h"
+#include "core/corruption.h"
 #include "core/texts.h"
+#include "execute/drift_watch.h"
 #include "execute/execute.h"
 #include "execute/lease_client.h"
+#include "execute/page_watch.h"
 #include "http_haproxy.h"
 #include "http_limiter.h"
 #include "lib/agent_parts.h"
@@ -178,6 +181,8 @@ gather(const struct http *http, struct http_facts *f, struct report *own)
 		return;
 	probe_fill_report(server->probe, http->local->now, own);
 	execute_fill_report(server->execute, own);
+	drift_watch_fill_report(http->parts.drift, own);
+	page_watch_fill_report(http->parts.pages, own);
 	f->running = true;
 	f->primary = own->pg_role == PG_ROLE_PRIMARY;
 	f->standby = own->pg_role == PG_ROLE_STANDBY;
@@ -186,6 +191,10 @@ gather(const struct http *http, struct http_facts *f, struct report *own)
 	f->gated = own->gated || f->forming;
 	f->barred = own->more.health.barred;
 	f->damaged = damage_is_reported(own);
+	f->unreadable = corruption_why_unreadable(&http->local->state,
+	    local_self(http->local), own);
+	f->unchecked = own->more.sorting.is_unchecked;
+	f->followed = own->walsender_count > 0;
 	f->paused = own->replay_paused;
 	f->delayed = self != NULL && self->apply_delay_ms != 0;
 	f->astray = f->standby && is_astray(server, own);
@@ -219,6 +228,17 @@ bool
 http_offers_reads(const struct control_parts *parts)
 {
 	return offers(parts, HTTP_REPLICA, "16MB");
+}
+
+bool
+http_is_unreadable(const struct control_parts *parts)
+{
+	const struct http http = { .parts = *parts, .local = parts->local };
+	struct http_facts facts;
+	struct report own;
+
+	gather(&http, &facts, &own);
+	return facts.standby && facts.unreadable != NULL;
 }
 
 /* ---- answers ---- */

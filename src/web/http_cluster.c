@@ -57,6 +57,12 @@ member_json(const json_t *node, const char *end)
 		json_object_set(member, "tags", tags);
 	if (primary)
 		return member;
+	/* Patroni's clients know no other way to pass a standby over. */
+	if (json_object_get(node, "unreadable") != NULL) {
+		tags = json_is_object(tags) ? json_copy(tags) : json_object();
+		json_object_set_new(tags, "noloadbalance", json_true());
+		json_object_set_new(member, "tags", tags);
+	}
 	set_known(member, "lag", lag);
 	set_known(member, "replay_lag", lag);
 	set_receive_lag(member, node, end);

@@ -16,6 +16,7 @@
 #define GATED	"the restart gate is blocking clients after a crash"
 #define FORMING	"clients are refused until the cluster is formed"
 #define DAMAGED	"files are missing from the data directory"
+#define UNREADABLE "this node gets no readers, because %s"
 
 static const struct {
 	const char *path, *aliases, *help;
@@ -87,6 +88,14 @@ judge_primary(const struct http_facts *f, char *why)
 	return answer(why, 200, "primary");
 }
 
+/* A primary that gives wrong answers leaves readers to its standbys, if any. */
+static int
+judge_reading_primary(const struct http_facts *f, char *why)
+{
+	return f->unreadable != NULL && f->followed ?
+	    answer(why, 503, UNREADABLE, f->unreadable) : judge_primary(f, why);
+}
+
 static int
 judge_lag(const struct http_facts *f, int64_t limit, uint64_t lag, char *why)
 {
@@ -129,6 +138,11 @@ judge_standby(const struct http_facts *f, const struct http_query *query,
 		    "noloadbalance");
 	if (f->gated)
 		return answer(why, 503, f->forming ? FORMING : GATED);
+	if (f->unreadable != NULL)
+		return answer(why, 503, UNREADABLE, f->unreadable);
+	if (f->unchecked)
+		return answer(why, 503, "this standby has just started, and is "
+		    "checking its collations");
 	if (f->paused)
 		return answer(why, 503, "replay is paused on this standby");
 	if (f->delayed)
@@ -182,6 +196,8 @@ judge_readiness(const struct http_facts *f, const struct http_query *query,
 	if (f->astray)
 		return answer(why, 503, "this standby is not following the "
 		    "primary");
+	if (!write && f->unreadable != NULL)
+		return answer(why, 503, UNREADABLE, f->unreadable);
 	if (!write && f->paused)
 		return answer(why, 503, "replay is paused on this standby");
 	return judge_lag(f, limit, write ? f->write_lag_bytes : f->lag_bytes,
@@ -237,12 +253,12 @@ judge_path(const struct http_facts *f, enum http_path path,
 	case HTTP_ASYNC:
 		return judge_async(f, query, why);
 	case HTTP_READ_ONLY:
-		return f->primary ? judge_primary(f, why) :
+		return f->primary ? judge_reading_primary(f, why) :
 		    judge_standby(f, query, why);
 	case HTTP_READINESS:
 		return judge_readiness(f, query, why);
 	case HTTP_READ_ONLY_SYNC:
-		return f->primary ? judge_primary(f, why) :
+		return f->primary ? judge_reading_primary(f, why) :
 		    judge_sync(f, query, why);
 	case HTTP_STANDBY_LEADER:
 		return answer(why, 503, "standby clusters are not supported");

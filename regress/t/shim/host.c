@@ -14,12 +14,13 @@
  * in the file $HOST_SHIM.loop.
  *
  * With $HOST_SHIM_KILL_AT, the process is killed when it has made so many calls
- * on files.
+ * on files.  $HOST_SHIM_LIBC is the version that the C library claims to have.
  */
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <gnu/libc-version.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -91,6 +92,16 @@ clock_gettime(clockid_t clock, struct timespec *ts)
 	    clock == CLOCK_REALTIME_COARSE))
 		ts->tv_sec += host->ahead_s;
 	return result;
+}
+
+const char *
+gnu_get_libc_version(void)
+{
+	const char *claimed = getenv("HOST_SHIM_LIBC");
+	const char *(*next)(void);
+
+	find(&next, "gnu_get_libc_version");
+	return claimed != NULL ? claimed : next();
 }
 
 time_t

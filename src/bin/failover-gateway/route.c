@@ -88,6 +88,8 @@ plan_member(struct gateway *g, struct followed *f)
 		writers->keeps_all = !has_primary_moved(g) &&
 		    g->settled.epoch == g->known.news.epoch;
 	}
+	if (heard != NULL && heard->news.is_unreadable)
+		return;
 	/* After this host was cut off, the nodes do not all come back at once. */
 	if (heard != NULL || answers ||
 	    g->now_ms - g->unbacked_ms < PATIENCE_MS)

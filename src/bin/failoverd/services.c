@@ -441,7 +441,7 @@ wire_control(struct services *services, struct control_parts *parts)
 	services->outages.parts = services->window.parts = parts;
 	services->ui = ui_new(parts);
 	parts->gateways = gateways_new(parts, http_offers_primary,
-	    http_offers_reads);
+	    http_offers_reads, http_is_unreadable);
 	return services->checker != NULL && services->backups != NULL &&
 		parts->alarms != NULL && parts->curves != NULL &&
 		parts->gateways != NULL && services->ui != NULL ?

@@ -30,6 +30,8 @@ static bool
 resolve_target(struct request *r, uint32_t *target)
 {
 	const char *node = request_text_arg(r, "node");
+	const bool will_reindex = request_flag_arg(r, "force") ||
+	    request_flag_arg(r, "reindex_later");
 	struct database_verdict verdict;
 	const struct member *member;
 	struct decide_input input;
@@ -41,7 +43,8 @@ resolve_target(struct request *r, uint32_t *target)
 	if (member == NULL)
 		return false;
 	coordinator_input(r->coordinator, &input);
-	if (!node_judge_named(&input, member, &verdict))
+	if (!node_judge_named(&input, member, &verdict) ||
+	    (!will_reindex && !node_judge_collation(&input, member, &verdict)))
 		return request_refuse_verdict(r, &verdict);
 	*target = member->id;
 	return true;

@@ -40,7 +40,7 @@ candidate_compare(const struct candidate *a, const struct candidate *b,
 	if (!a->reached && b->reached && !RULE_OFF("reached-first"))
 		return 1;
 
-	/* 3. no corrupt pages */
+	/* 3. no corrupt pages, and no other collation version */
 	*rule = 3;
 	if (a->corrupt != b->corrupt && !RULE_OFF("corrupt-last"))
 		return a->corrupt ? 1 : -1;

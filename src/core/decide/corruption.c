@@ -15,10 +15,25 @@
 #include "core/shorten.h"
 #include "decide_internal.h"
 
+#define SCAN_WAIT_MS 10000
+
 bool
 corruption_is_reported(const struct report *report)
 {
 	return report->more.integrity.pages > PAGES_SOUND;
+}
+
+const char *
+corruption_why_unreadable(const struct state *state, uint32_t member_id,
+    const struct report *report)
+{
+	if (damage_is_reported(report))
+		return "files are missing from its data directory";
+	if (corruption_is_reported(report))
+		return "it has corrupt pages";
+	if (collation_differs(state, member_id, report))
+		return COLLATION_DIFFERS;
+	return NULL;
 }
 
 int64_t
@@ -148,6 +163,65 @@ collation_damage_find(const struct state *state,
 	damage->last_file = (uint32_t)strtoul(rest, &rest, 10);
 	shorten_copy(damage->node, sizeof(damage->node), rest + (*rest == ' '));
 	return found;
+}
+
+/* The row gets its file number from the first primary that sorts as recorded. */
+static bool
+primary_sorts_otherwise(const struct state *state)
+{
+	struct collation_damage damage;
+
+	return collation_damage_find(state, &damage) && damage.last_file == 0;
+}
+
+bool
+collation_differs(const struct state *state, uint32_t member_id,
+    const struct report *report)
+{
+	const struct report_integrity *own = &report->more.integrity;
+	uint32_t i = state->reign_count;
+
+	while (i > 0 && !state->reigns[i - 1].opened)
+		i--;
+	if (i == 0 || state->reigns[i - 1].primary_id == member_id)
+		return false;
+	if (report->more.sorting.epoch >= state->reigns[i - 1].epoch)
+		return report->more.sorting.differs;
+	/* Without the primary's word, both are compared with the catalog. */
+	if (primary_sorts_otherwise(state))
+		return !own->sorts_otherwise && own->index_epoch != 0;
+	return own->sorts_otherwise;
+}
+
+bool
+collation_bars_promotion(const struct state *state, uint32_t member_id,
+    const struct report *report)
+{
+	return collation_differs(state, member_id, report) &&
+	    (report->more.integrity.sorts_otherwise ||
+		!primary_sorts_otherwise(state)) &&
+	    !RULE_OFF("collation-not-promoted");
+}
+
+bool
+decide_awaits_collations(const struct facts *f, const struct candidate *best,
+    struct trace *trace)
+{
+	const uint32_t id = best->member_id;
+	const struct hearing *hearing = view_of(f->in->view, id);
+
+	/* A scan that cannot even begin must not keep the cluster without writes. */
+	if (best->named || !hearing->report.more.sorting.is_unchecked ||
+	    monotime_is_never(hearing->running_since) ||
+	    monotime_diff_ms(f->in->now, hearing->running_since) >= SCAN_WAIT_MS ||
+	    !liveness_is_reporting(f->state, f->in->view, id, f->in->now) ||
+	    RULE_OFF("collation-awaited"))
+		return false;
+	trace_add(trace,
+	    "-> waiting briefly: %s has just started, and checks its "
+	    "collations",
+	    state_name(id, f->state));
+	return true;
 }
 
 /* Proposes the row, or its removal if damage is NULL. */

@@ -672,6 +672,7 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 	}
 	if (decide_site_delays_promotion(f, &ruling.best, trace) ||
 	    decide_upgrade_delays_promotion(f, trace) ||
+	    decide_awaits_collations(f, &ruling.best, trace) ||
 	    wait_for_standbys(f, ruling.best.member_id, trace) ||
 	    wait_for_better(f, &ruling.best, trace))
 		return false;

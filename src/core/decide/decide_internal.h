@@ -193,6 +193,9 @@ uint8_t	decide_death_cause(const struct facts *f);
 uint64_t decide_bytes_behind(const struct facts *f, struct position best);
 
 /* ---- decide_named.c ---- */
+/* corruption.c: a host may have come back from a reboot with new libraries. */
+bool	decide_awaits_collations(const struct facts *f,
+	    const struct candidate *best, struct trace *trace);
 /* Under a seal: is f->named_id still awaited before another is promoted? */
 bool	decide_awaits_named(const struct facts *f);
 

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/corruption.h"
 #include "core/damage.h"
 #include "decide_maintenance.h"
 #include "core/forecast_change.h"
@@ -252,6 +253,7 @@ decide_scheduled(const struct facts *f, struct decision *d,
 {
 	const struct job *job = f->scheduled;
 	const struct job *running = state_running_job(f->state, 0);
+	const struct hearing *there;
 	char problem[TEXT_MAX_LEN + 1];
 
 	if (job == NULL || f->in->time_us < job->at_us)
@@ -277,6 +279,12 @@ decide_scheduled(const struct facts *f, struct decision *d,
 		    "reach %s: %s", state_name(job->member_id, f->state),
 		    reach_problem(f->state, f->in->view, job->member_id,
 		    f->in->now, problem));
+	there = view_of(f->in->view, job->member_id);
+	if (!job->alone && there != NULL && collation_bars_promotion(f->state,
+	    job->member_id, &there->report))
+		return decide_job_end(f, d, job, JOB_FAILED, "switchover to %s "
+		    "abandoned: " COLLATION_DIFFERS, state_name(job->member_id,
+		    f->state));
 	return begin_scheduled(f, d, job);
 }
 

@@ -68,10 +68,29 @@ may_succeed(const struct decide_input *input, const struct member *member,
 	    hearing != NULL &&
 	    member->id != state_reign(input->state)->primary_id &&
 	    !hearing->report.leaving && !damage_is_reported(&hearing->report) &&
+	    !collation_bars_promotion(input->state, member->id,
+	    &hearing->report) &&
 	    space_takes_wal(&hearing->report.space[SPACE_WAL],
 	    hearing->report.wal_needed) && liveness_of(input->state,
 	    input->view, member->id, input->now) <= LIVENESS_LATE &&
 	    !decide_majority_is_leaving(input);
+}
+
+static bool
+is_unreadable(const struct decide_input *input, uint32_t member_id)
+{
+	const struct hearing *hearing = view_of(input->view, member_id);
+
+	return hearing != NULL && corruption_why_unreadable(input->state,
+	    member_id, &hearing->report) != NULL;
+}
+
+/* A primary that could go on is not given up for one that answers wrongly. */
+static bool
+is_worse_than_primary(const struct decide_input *input, uint32_t member_id)
+{
+	return is_unreadable(input, member_id) && !is_unreadable(input,
+	    state_reign(input->state)->primary_id);
 }
 
 uint32_t
@@ -97,7 +116,7 @@ decide_successor(const struct decide_input *input)
 		/* One that is paused may have much to replay first. */
 		if (hearing->report.replay_paused != REPLAY_GOES_ON)
 			flaws += 4;
-		if (corruption_is_reported(&hearing->report))
+		if (is_unreadable(input, member->id))
 			flaws += 8;
 		if (!reach_is_settled(state, input->view, member->id,
 		    input->now) && !RULE_OFF("successor-reached"))
@@ -124,7 +143,7 @@ decide_planned_successor(const struct decide_input *input)
 	const uint32_t id = decide_successor(input);
 
 	return id != 0 && !reach_refuses_unlike_primary(input->state,
-	    input->view, id) ? id : 0;
+	    input->view, id) && !is_worse_than_primary(input, id) ? id : 0;
 }
 
 uint32_t
@@ -140,7 +159,8 @@ decide_heir(const struct decide_input *input, lsn_t end)
 		    member->id);
 		const struct report *report;
 
-		if (!may_succeed(input, member, hearing))
+		if (!may_succeed(input, member, hearing) ||
+		    is_worse_than_primary(input, member->id))
 			continue;
 		report = &hearing->report;
 		if (report->pg_state != PG_RUNNING ||

@@ -404,6 +404,9 @@ why_not_candidate(const struct facts *f, bool likely,
 	    !RULE_OFF("delayed-if-named"))
 		return "its replay is delayed, and the operator did not "
 		    "request it";
+	if (member->id != f->named_id &&
+	    collation_bars_promotion(state, member->id, report))
+		return COLLATION_DIFFERS;
 	if (f->crashed && member->id == f->reign->primary_id &&
 	    state->settings.on_crash == ON_CRASH_FAILOVER)
 		return "it has crashed, and on_crash is failover";
@@ -453,7 +456,8 @@ fill_candidate(const struct facts *f, bool likely,
 	c->named = member->id == f->named_id;
 	c->reached = c->named || reach_is_given(f->state, f->in->view,
 	    member->id, f->in->now);
-	c->corrupt = !c->named && corruption_is_reported(report);
+	c->corrupt = !c->named && (corruption_is_reported(report) ||
+	    collation_differs(f->state, member->id, report));
 	c->backlog_bytes = c->position.lsn.value > report->replay_lsn.value ?
 	    c->position.lsn.value - report->replay_lsn.value : 0;
 	c->priority = member->priority;
@@ -790,7 +794,7 @@ find_winner(const struct facts *f, const struct sealed_set *q,
 		    state_name(greatest->member_id, state),
 		    !greatest->eligible ? "cannot be promoted" :
 		    !greatest->reached ? "clients cannot reach it" :
-		    greatest->corrupt ? "has corrupt pages" :
+		    greatest->corrupt ? "has corrupt pages or sorts otherwise" :
 		    fetcher->named ? "was not requested" :
 		    decide_lacks_more_slots(f, state_member(state,
 		    greatest->member_id)) ? "lacks a logical slot" :

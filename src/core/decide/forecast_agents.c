@@ -266,6 +266,7 @@ stand_at(struct report *report, uint64_t seal, struct position position)
 	report->position = position;
 	report->has_position = report->more.wal_state.fault == WAL_FAULT_NONE;
 	report->receive_lsn = position.lsn;
+	report->more.sorting.is_unchecked = false;
 }
 
 /* A stopped PostgreSQL is started as a standby, and replays all its WAL. */

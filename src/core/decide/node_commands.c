@@ -160,6 +160,23 @@ node_judge_named(const struct decide_input *in, const struct member *member,
 	return true;
 }
 
+bool
+node_judge_collation(const struct decide_input *in, const struct member *member,
+    struct database_verdict *verdict)
+{
+	const struct report *report = report_of(in, member->id);
+
+	return report == NULL ||
+	    !collation_bars_promotion(in->state, member->id, report) ||
+	    verdict_refuse(verdict,
+		"Name the node and add --reindex-later, then rebuild the "
+		"indexes at once; see \"Collations\" in "
+		"failover-configuration(7).",
+		"%s sorts text by another collation version, so its writes "
+		"would damage indexes on all nodes",
+		member->name);
+}
+
 /* Returns false after refusing a target that cannot take over. */
 static bool
 check_target(const struct decide_input *in, uint32_t target, bool at_once,
@@ -171,6 +188,9 @@ check_target(const struct decide_input *in, uint32_t target, bool at_once,
 
 	if (decide_majority_is_leaving(in))
 		return verdict_refuse(verdict, hint, MAJORITY_IS_LEAVING);
+	for (uint32_t i = 0; target == 0 && i < in->state->member_count; i++)
+		if (!node_judge_collation(in, &in->state->members[i], verdict))
+			return false;
 	if (target == 0)
 		return verdict_refuse(verdict, hint,
 		    "cannot switch over because no standby is streaming");

@@ -13,6 +13,9 @@
 #include "../when.h"
 #include "net/control.h"
 
+#define REINDEX_LATER_HELP \
+	"promote NODE although it has another version of a collation"
+
 static json_t *
 request_args(const struct cli *cli, const char *node, int64_t at_us)
 {
@@ -22,6 +25,8 @@ request_args(const struct cli *cli, const char *node, int64_t at_us)
 	if (options_find(cli->command, "--accept-data-loss") != NULL)
 		json_object_set_new(args, "accept_data_loss", json_boolean(
 		    cli_has(cli, "--accept-data-loss")));
+	if (cli_has(cli, "--reindex-later"))
+		json_object_set_new(args, "reindex_later", json_true());
 	if (at_us != 0)
 		json_object_set_new(args, "at", json_integer(at_us));
 	/* Nobody waits here for what begins tomorrow. */
@@ -40,6 +45,9 @@ cmd_promote(struct cli *cli)
 
 	if (!cli_node(cli, 1, &node) || !cli_time_at(cli, &at_us))
 		return EXIT_USAGE_ERROR;
+	if (cli_has(cli, "--reindex-later") && (node == NULL || at_us != 0))
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--reindex-later needs a node, and cannot be scheduled");
 	if (cli_has(cli, "--dry-run")) {
 		cli_call(cli, cmd, request_args(cli, node, at_us), NULL,
 		    &answer);
@@ -71,6 +79,7 @@ static const struct option_rule promote_options[] = {
 	    "reach, or whose commits would wait" },
 	{ "--accept-data-loss",
 	    .help = "promote even if acknowledged commits may be lost" },
+	{ "--reindex-later", .help = REINDEX_LATER_HELP },
 	{ "--dry-run", .help = "only show what would be done" },
 	{ 0 }
 };
@@ -97,6 +106,7 @@ static const struct option_rule switchover_options[] = {
 	    "or a delay such as 2h" },
 	{ "--force", .help = "allow switching over to a standby that clients "
 	    "cannot reach, or whose commits would wait" },
+	{ "--reindex-later", .help = REINDEX_LATER_HELP },
 	{ "--dry-run", .help = "only show what would be done" },
 	{ 0 }
 };
@@ -120,6 +130,7 @@ const struct cli_command command_switchover = {
 static const struct option_rule failover_options[] = {
 	{ "--accept-data-loss",
 	    .help = "promote even if acknowledged commits may be lost" },
+	{ "--reindex-later", .help = REINDEX_LATER_HELP },
 	{ "--dry-run", .help = "only show what would be done" },
 	{ 0 }
 };

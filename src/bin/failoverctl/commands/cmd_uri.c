@@ -169,12 +169,12 @@ print_string(struct cli *cli, const struct driver *driver,
 	    json_array_size(nodes) == 0)
 		return cli_finish(cli, &answer);
 	json_array_foreach(nodes, i, node)
-		if (target->route == ROUTE_NODES && client_is_delayed(node) &&
+		if (target->route == ROUTE_NODES &&
+		    client_why_left_out(target, node) != NULL &&
 		    wants_advice(cli))
-			cli_note(
-			    "%s is left out, because it has the tag "
-			    "apply_delay.",
-			    json_text(node, "name"));
+			cli_note("%s is left out, because %s.",
+			    json_text(node, "name"),
+			    client_why_left_out(target, node));
 	answer_clear(&answer);
 	if (target->route == ROUTE_NODES && driver->one_host != NULL) {
 		if (!driver->lists_on_request || !cli_has(cli, "--all-nodes"))
