@@ -51,8 +51,24 @@ $t->survives('both standbys' => sub {
 	$standbys[1]->boot;
 });
 
-# Their agents are there and agree: the cluster goes on without them, says so,
-# and takes them back.
+# Their agents are there and agree, and commits wait until a standby is back.
+$t->survives('the replication of both standbys, by default' => sub {
+	my ($before) = @_;
+	my @standbys = $t->standbys($before);
+
+	$_->cut_port('pg_port') for @standbys;
+	ok($t->wait_sync(), 'no standby is listed');
+	is($t->wait_finding('commits_wait')->{severity}, 'critical', 'commits wait');
+	$standbys[0]->heal;
+	ok($ledger->wait_more(10, 60, 'beside'), 'with one of them a client writes');
+	$standbys[1]->heal;
+	ok($t->wait_whole, 'both are listed again');
+	$t->is_same_reign($before);
+});
+
+is(($t->ctl(qw(config set durability=preferred --yes)))[0], 0, 'a standby is only preferred');
+
+# Now the cluster goes on without them, says so, and takes them back.
 $t->survives('the replication of both standbys' => sub {
 	my ($before) = @_;
 	my @standbys = $t->standbys($before);
@@ -87,6 +103,8 @@ $t->survives('the primary, when commits waited for nobody' => sub {
 	}
 	$old->boot;
 });
+
+is(($t->ctl(qw(config unset durability --yes)))[0], 0, 'the default again');
 
 $t->survives('the primary, while replay is paused' => sub {
 	my ($before) = @_;

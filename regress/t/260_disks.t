@@ -191,10 +191,13 @@ $t->survives('every WAL disk is full' => sub {
 	    'nobody is promoted, and explain says why');
 	is($t->agreed->{epoch}, $before->{epoch}, 'no epoch is burnt');
 	$second->free_disk('wal');
+	is($t->wait_next_epoch($before)->{primary}, $second->name,
+	    'one has room again: it is the primary');
+	$t->wait_finding('commits_wait');
+	$first->free_disk('wal');
 	ok($ledger->wait_more(10, 60, 'beside'),
-	    'one has room again: a client writes');
-	is($t->agreed->{primary}, $second->name, 'it is the primary');
-	$_->free_disk('wal') for $old, $first;
+	    'a second one has room: a client writes');
+	$old->free_disk('wal');
 });
 
 # What has to be agreed upon is so without the one who cannot write it down.
