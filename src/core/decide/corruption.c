@@ -15,6 +15,7 @@
 #include "core/shorten.h"
 #include "decide_internal.h"
 
+/* This is twice what an agent allows the first scan of a new postmaster. */
 #define SCAN_WAIT_MS 10000
 
 bool
