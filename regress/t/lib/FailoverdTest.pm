@@ -45,6 +45,9 @@ my @problems;			# found while clusters were taken down
 my %living;			# clusters to take down
 my $owner = $$;
 
+# PostgreSQL listens where it does for users who set nothing.
+$ENV{SANDBOX_ANY_ADDRESS} = 1;
+
 # The long timers are those of profile=cloud, and twice the default election and
 # sync_leave, so that a busy machine causes no failover.  The product's defaults
 # are short too: agents learn to suspect a primary after 0.7 s.
