@@ -43,7 +43,7 @@
 #				installed but not configured
 #	unattended => 1		with unattended-upgrades, PgBouncer and HAProxy
 #	python => 1		with what Ansible needs on a host
-#	user_data => TEXT	cloud-init runs write_files and runcmd of TEXT
+#	user_data => TEXT	cloud-init runs bootcmd, write_files and runcmd
 #	builder => 1		a host that builds packages, and nothing else
 #	drivers => 1		an application's host: psql, drivers and HAProxy
 #	frameworks => 1		with drivers: also Psycopg 3, Django, Rails and pgx
@@ -433,7 +433,7 @@ sub seed
 	$self->on_disk("$conf/99_tests.cfg", <<'END');
 datasource_list: [ NoCloud ]
 network: { config: disabled }
-cloud_init_modules: [ write-files ]
+cloud_init_modules: [ bootcmd, write-files ]
 cloud_config_modules: [ runcmd ]
 cloud_final_modules: [ scripts-user ]
 END
