@@ -15,6 +15,9 @@
 
 /* port number in the name of the restored copy's socket in RUN_DIR/backup */
 #define RESTORED_PORT "15432"
+/* The copy can connect to other servers once this file defines this service. */
+#define RESTORED_SERVICE_FILE "allow-connections"
+#define RESTORED_SERVICE      "copy"
 
 struct restored {
 	uint32_t timeline;

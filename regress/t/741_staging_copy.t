@@ -44,7 +44,8 @@ sub files
 }
 
 # The original subscribes to itself; any slot serves to see who consumes it.
-$t->done('logical WAL', qw(config set wal_level=logical));
+$t->done('logical WAL', qw(config set wal_level=logical
+    shared_preload_libraries=pg_stat_statements,auto_explain));
 $t->done('backups are set up', qw(backup setup --test off --yes --encrypt), @source);
 is($t->sql('n1', 'SHOW wal_level'), 'logical', '... after a restart');
 my $publisher = $t->sql('n1', "SELECT format('host=%s port=%s dbname=postgres', "
@@ -66,6 +67,7 @@ subtest 'a staging copy is made' => sub {
 	unlike($copy->said('status'), qr/^exit [^0]|backup setup/,
 	    'it is healthy, and asks for no backups');
 	is($copy->psql('SHOW archive_mode'), 'off', 'it archives nothing');
+	is($copy->psql('SHOW max_worker_processes'), 8, 'harmless libraries cost no workers');
 	like($copy->said(qw(backup setup --yes --take-over), @source),
 	    qr/^exit 3: .*is a staging copy/, 'it cannot take the repository');
 	is_deeply([ glob $copy->state_dir . '/secrets/repository-*' ], [],

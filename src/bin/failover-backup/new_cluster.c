@@ -24,14 +24,6 @@
  */
 #define TIMELINES_SKIPPED 16
 
-#define SQL_DISABLE(more)                                                      \
-	"WITH changed AS (UPDATE pg_subscription SET subenabled = false " more \
-	" RETURNING 1) SELECT nullif(count(*), 0) FROM changed"
-/* DROP SUBSCRIPTION would otherwise drop the original's slots on the publisher. */
-#define SQL_DISCONNECT ", subslotname = NULL, subconninfo = 'host=/nonexistent'"
-/* From version 19 on, a foreign server can stand in for the connection string. */
-#define SQL_NO_SERVER ", subserver = 0"
-
 /* Chooses the stanza that is named after the cluster, or the only stanza. */
 static int
 choose_stanza(struct backup_run *run, struct pgbackrest *repo)
@@ -165,42 +157,16 @@ read_saved_cluster(const struct backup_run *run)
 	    0, NULL);
 }
 
-/*
- * A subscription in a copy would consume the changes in the original's slot.  The
- * catalog is updated directly, because it is shared, and so this reaches databases
- * that accept no connections and runs no event triggers.
- */
-static int
-disable_subscriptions(struct restored_copy *copy, json_t *notes)
+/* Returns false if the new cluster takes the place of a lost one. */
+static bool
+has_original(const struct backup_run *run)
 {
-	struct backup_run *run = copy->run;
-	const bool staging = run->request.staging;
 	json_t *saved = read_saved_cluster(run);
-	const bool is_copy = staging || former_running_node(run, saved) != NULL;
-	char count[24] = "";
-	PGconn *conn;
-	int result;
+	const bool found = run->request.staging ||
+	    former_running_node(run, saved) != NULL;
 
 	json_decref(saved);
-	if (!is_copy)
-		return 0;
-	conn = copy_open_session(copy, "", SESSION_MAINTENANCE);
-	result = sql_value(conn,
-	    !staging ? SQL_DISABLE("WHERE subenabled") :
-		PQserverVersion(conn) < 190000 ?
-		       SQL_DISABLE(SQL_DISCONNECT) :
-		       SQL_DISABLE(SQL_DISCONNECT SQL_NO_SERVER),
-	    NULL, count, sizeof(count), run->errmsg);
-	PQfinish(conn);
-	if (result == 0 && count[0] != '\0')
-		json_array_append_new(notes,
-		    json_sprintf("Subscriptions were disabled (%s), %s", count,
-			staging ? "and their slot names and connection strings "
-				  "were removed." :
-				  "because the old cluster is still running. "
-				  "Once it is shut down for good, run ALTER "
-				  "SUBSCRIPTION ... ENABLE."));
-	return result;
+	return found;
 }
 
 static int
@@ -228,6 +194,7 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 		{ 0 } };
 	struct restored_copy copy = { .run = run, .port = RESTORED_PORT };
 	json_t *notes = restore_summary_read(result).notes;
+	bool is_copy;
 
 	copy.place.timeline = catalog->newest + TIMELINES_SKIPPED;
 	copy.place.pg = run->pg;
@@ -241,7 +208,9 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 			    "this user, and run the same command again.");
 		return -1;
 	}
-	if (disable_subscriptions(&copy, notes) != 0 || copy_stop(&copy) != 0 ||
+	is_copy = has_original(run);
+	if ((is_copy && new_cluster_isolate(&copy, notes) != 0) ||
+	    copy_stop(&copy) != 0 ||
 	    restored_note_history(&copy.place, &turn, run->errmsg) != 0 ||
 	    mark_staging(run) != 0)
 		return -1;
@@ -255,9 +224,10 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 	if (copy.reached_us != 0)
 		MESSAGE_SET(restore_summary, result, last_commit_us,
 		    copy.reached_us);
-	return saved_install(run, &copy.place.pg, notes) != 0 ?
-	    -1 :
-	    raise_limits(run, notes);
+	if (saved_install(run, &copy.place.pg, notes) != 0 ||
+	    (is_copy && saved_stop_workers(run, notes) != 0))
+		return -1;
+	return raise_limits(run, notes);
 }
 
 static int

@@ -6,6 +6,7 @@
 #define FAILOVER_BACKUP_FOUND_H
 
 #include "catalog.h"
+#include "copy.h"
 
 /* ---- new_cluster_check.c ---- */
 int new_cluster_check_version(struct backup_run *run, unsigned major);
@@ -13,6 +14,13 @@ int new_cluster_check_tablespaces(const struct catalog *catalog,
     const char *label);
 /* Starts PostgreSQL with the restored configuration, and stops it again. */
 json_t *verb_try_start(struct backup_run *run);
+
+/* ---- new_cluster_isolate.c ---- */
+/*
+ * Turns off the subscriptions, foreign tables and dblink of a running copy, and
+ * appends to notes how to turn them on again.
+ */
+int new_cluster_isolate(struct restored_copy *copy, json_t *notes);
 
 /* ---- former_backups.c ---- */
 /*

@@ -7,6 +7,7 @@
  * The agent's secrets must never be saved.  The server CA comes encrypted.
  */
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -478,21 +479,17 @@ put_without_setting(void *arg, const char *text, struct text_buffer *out)
 }
 
 /*
- * The setting is turned off in postgresql.conf, where `backup setup` can override it,
- * and removed from the files that are read later.
+ * The setting is turned off in postgresql.conf, where `backup setup` and `config set`
+ * can override it, and removed from the files that are read later.
  */
 static int
-turn_off(struct backup_run *run, struct setting_off off, json_t *notes)
+turn_off(struct backup_run *run, struct setting_off off)
 {
 	const struct postgres *pg = &run->pg;
 	const char *const files[] = { pg->config_file,
 		PATH_JOIN(pg->data_dir, POSTGRES_CLUSTER_CONF),
 		PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF) };
-	char value[16];
 
-	postgres_user_value(pg, off.name, "", value, sizeof(value));
-	if (value[0] == '\0' || postgres_boolean(value) == 0)
-		return 0;
 	for (size_t i = 0; i < COUNT_OF(files); i++, off.line = "")
 		if (access(files[i], F_OK) == 0 &&
 		    postgres_edit(files[i],
@@ -500,10 +497,6 @@ turn_off(struct backup_run *run, struct setting_off off, json_t *notes)
 			    put_without_setting, &off, .at_once = true },
 			run->errmsg) < 0)
 			return -1;
-	json_array_append_new(notes,
-	    json_sprintf("%s was turned off, so that this cluster leaves the "
-			 "old cluster's archive alone.",
-		off.name));
 	return 0;
 }
 
@@ -522,10 +515,22 @@ stop_archiving(struct backup_run *run, json_t *notes)
 	};
 	const bool archives = json_text(run->request.settings,
 				  "archive_command")[0] != '\0';
+	char value[16];
 
-	for (size_t i = archives ? 1 : 0; i < COUNT_OF(settings); i++)
-		if (turn_off(run, settings[i], notes) != 0)
+	for (size_t i = archives ? 1 : 0; i < COUNT_OF(settings); i++) {
+		postgres_user_value(&run->pg, settings[i].name, "", value,
+		    sizeof(value));
+		if (value[0] == '\0' || postgres_boolean(value) == 0)
+			continue;
+		if (turn_off(run, settings[i]) != 0)
 			return -1;
+		json_array_append_new(notes,
+		    json_sprintf("%s was turned off, so that this cluster "
+				 "leaves the old cluster's archive alone. To "
+				 "undo that, set it again with \"failoverctl "
+				 "config set\".",
+			settings[i].name));
+	}
 	return 0;
 }
 
@@ -549,4 +554,44 @@ saved_install(struct backup_run *run, const struct postgres *pg, json_t *notes)
 		return -1;
 	return install_rules(run, pg, "pg_ident.conf", run->pg.ident_file,
 	    notes);
+}
+
+/* Finds the first preloaded library that may run jobs of its own. */
+static bool
+find_active_library(const struct postgres *pg, char name[PATH_BUFFER_SIZE])
+{
+	static const char passive[] =
+	    "?($libdir/)@(|auth_delay|auto_explain|passwordcheck|pg_prewarm|"
+	    "pg_stat_statements|pgaudit|plpgsql)?(.so)";
+	char list[8 * PATH_BUFFER_SIZE];
+	const char *rest = list;
+
+	postgres_user_value(pg, "shared_preload_libraries", "", list,
+	    sizeof(list));
+	while (postgres_next_item(&rest, name, PATH_BUFFER_SIZE))
+		if (fnmatch(passive, name, FNM_EXTMATCH) != 0)
+			return true;
+	return false;
+}
+
+/* The libraries stay loaded, because the data may need them. */
+int
+saved_stop_workers(struct backup_run *run, json_t *notes)
+{
+	static const struct setting_off off = { "max_worker_processes",
+		"max_worker_processes = 0\n" };
+	char library[PATH_BUFFER_SIZE], value[32];
+
+	if (!find_active_library(&run->pg, library))
+		return 0;
+	postgres_user_value(&run->pg, off.name, "8", value, sizeof(value));
+	json_array_append_new(notes,
+	    json_sprintf(
+		"Background workers, including those of parallel "
+		"queries and subscriptions, were turned off, so that "
+		"libraries such as %s run no jobs in this copy. To undo "
+		"that, run \"failoverctl config set %s=%s\" and restart "
+		"PostgreSQL.",
+		library, off.name, value));
+	return turn_off(run, off);
 }

@@ -108,6 +108,7 @@ show(struct cli *cli, json_t *restore)
 {
 	const json_t *plan = json_object_get(restore, "plan");
 	char point[ERRMSG_MAX], conninfo[ERRMSG_MAX], quoted[2 * ERRMSG_MAX];
+	char dir[4 * CONF_PATH_MAX];
 	const char *node = json_text(restore, "node");
 	struct answer answer = { 0 };
 
@@ -126,12 +127,18 @@ show(struct cli *cli, json_t *restore)
 		printf(
 		    "Inspect it on %s, as PostgreSQL's operating system user:\n"
 		    "  psql %s\n"
+		    "Its foreign tables and dblink reach other servers only "
+		    "after:\n"
+		    "  echo '[" RESTORED_SERVICE "]' >%s/" RESTORED_SERVICE_FILE
+		    "\n"
 		    "Then extract what you need with pg_dump and remove the "
 		    "copy:\n"
 		    "  failoverctl%s restore --cancel\n"
 		    "Or discard all later commits and continue from the copy:\n"
 		    "  failoverctl%s restore --accept\n",
 		    node, typed_quote(conninfo, quoted, sizeof(quoted)),
+		    typed_quote(restore_location_read(plan).dir, dir,
+			sizeof(dir)),
 		    cli->paste, cli->paste);
 	return EXIT_DONE;
 }
