@@ -111,6 +111,7 @@ act(struct agent_services *table)
 	alarms_turn(services->parts.alarms);
 	window_keeper_turn(&services->window);
 	disks_turn(&agent->server.disks);
+	sequence_watch_turn(&services->sequences, &agent->server);
 	page_watch_turn(&services->pages, &agent->coordinator.view);
 	if (!monotime_is_never(services->stop_at) &&
 	    !monotime_before(agent->local.now, services->stop_at))

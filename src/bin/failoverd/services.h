@@ -12,6 +12,7 @@
 #include "execute/configuration_keeper.h"
 #include "execute/drift_watch.h"
 #include "execute/page_watch.h"
+#include "execute/sequence_watch.h"
 #include "health/outage_keeper.h"
 #include "health/window_keeper.h"
 #include "host_world.h"
@@ -28,6 +29,7 @@ struct services {
 	struct configuration_keeper configuration;
 	struct drift_watch drift;
 	struct page_watch pages;
+	struct sequence_watch sequences;
 	struct outage_keeper outages;
 	struct event_log events;
 	struct window_keeper window;
