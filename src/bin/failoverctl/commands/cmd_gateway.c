@@ -3,6 +3,8 @@
  * gateways.
  */
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "../cli.h"
 #include "core/texts.h"
@@ -25,7 +27,12 @@ static void
 print_file(const json_t *data)
 {
 	char peers[CONF_LIST_MAX];
+	struct stat st;
 
+	/* A shell creates the file of a redirection for everybody to read. */
+	if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) &&
+	    (st.st_mode & S_IROTH) != 0)
+		(void)fchmod(STDOUT_FILENO, st.st_mode & S_IRWXU);
 	printf(
 	    "# This file holds a secret.  failover-gateway(8) lists the other "
 	    "keys.\n"
