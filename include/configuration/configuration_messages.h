@@ -94,6 +94,12 @@
 	X(JSON, id, "id", ALWAYS)
 #define CONFIG_INSTALL_FIELDS(X) X(NUMBER, version, "version", ALWAYS)
 
+/* In config-rules, a standby sends the digests of its rules, or "". */
+#define CONFIG_RULES_FIELDS(X) \
+	X(NUMBER, version, "version", ALWAYS) \
+	X(TEXT, hba, "hba", ALWAYS) \
+	X(TEXT, ident, "ident", ALWAYS)
+
 /* config-parameters, which answers with {name: config_parameter} from SQL. */
 #define CONFIG_QUERY_FIELDS(X) \
 	X(JSON, names, "names", IF_SET) \
@@ -120,6 +126,7 @@
 	X(config_objections, CONFIG_OBJECTIONS_FIELDS) \
 	X(config_commit, CONFIG_COMMIT_FIELDS) \
 	X(config_install, CONFIG_INSTALL_FIELDS) \
+	X(config_rules, CONFIG_RULES_FIELDS) \
 	X(config_query, CONFIG_QUERY_FIELDS) \
 	X(config_parameter, CONFIG_PARAMETER_FIELDS)
 /* clang-format on */

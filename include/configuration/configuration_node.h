@@ -24,12 +24,15 @@ struct configuration_install {
 	uint32_t member_id;
 	bool starting; /* PostgreSQL is about to be started */
 	/* Results of configuration_install(). */
-	bool changed; /* PostgreSQL must reload its configuration */
+	bool was_skipped; /* PostgreSQL was not running. */
+	bool changed;	  /* PostgreSQL must reload its configuration */
 	/*
 	 * some settings that need a restart have new values with which
 	 * PostgreSQL has never started
 	 */
 	bool untried;
+	/* This is the text of an event about replaced edits, or "". */
+	char event[TEXT_MAX_LEN + 1];
 };
 
 /*

@@ -12,6 +12,8 @@
 #include "configuration/configuration.h"
 
 #define CONFIGURATION_DIRECTORY "configuration"
+/* This file records what the node has written into its own files. */
+#define CONFIGURATION_INSTALLED CONFIGURATION_DIRECTORY "/installed"
 
 /*
  * Stores one piece of a document's text.  Pieces must arrive in order.  Returns

@@ -27,6 +27,11 @@ char *rule_list_shared(const char *file, char *errmsg);
  */
 char *rule_list_merge(const char *list, const char *file, bool ident,
     char *errmsg);
+/*
+ * Returns the part "primary" of a document's list, or NULL unless the present
+ * text of the list is what an agent has taken from its primary.
+ */
+const json_t *rule_list_primary(const json_t *list);
 /* A digest of the shared rules that ignores comments and spacing. */
 int rule_list_digest(const char *text, bool ident,
     char hex[CONFIGURATION_HEX_SIZE], char *errmsg);

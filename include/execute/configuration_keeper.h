@@ -25,6 +25,11 @@ struct configuration_keeper {
 	pid_t postmaster;
 	/* the node's files must be checked again */
 	bool recheck;
+	/* The last installation came before the postmaster had its PID file. */
+	bool was_skipped;
+	bool is_sharing; /* This primary may be committing its rules. */
+	/* It has committed them in this version, which it has yet to apply. */
+	uint64_t shared_version;
 	uint32_t next_source; /* index of the member to ask next */
 	monotime_t failed_at, failing_since;
 	char error[TEXT_MAX_LEN + 1];

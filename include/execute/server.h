@@ -95,6 +95,8 @@ struct server {
 	const struct run_sync *sync; /* state of synchronous_standby_names */
 	struct hooks *hooks;
 	struct disks disks;
+	/* This counts how often the user's rule files have been examined. */
+	uint64_t rule_loads;
 	struct origin_table origins;
 	/*
 	 * The address from which another node's PostgreSQL saw and rejected

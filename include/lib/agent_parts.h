@@ -66,6 +66,7 @@ struct control_parts {
 	struct outage_keeper *outages;
 	struct event_log *events;
 	struct configuration_keeper *configuration;
+	struct rule_sharing *rules;
 	struct drift_watch *drift;
 	struct page_watch *pages;
 	struct window_keeper *window;

@@ -176,10 +176,9 @@ subtest 'config share' => sub {
 	$n1->psql(q{ALTER SYSTEM SET lock_timeout = '3min'}) // die;
 	$n2->psql(q{ALTER SYSTEM SET random_page_cost = 1.5}) // die;
 	$t->succeeds('reload');
-	$t->refuses(qr/config share n1/, qw(hba add local x y peer));
 	my ($exit, undef, $err) = $t->ctl(qw(config share n1));
 	is($exit, 64, 'the command asks');
-	like($err, qr/^lock_timeout: 0 -> .*^pg_hba.conf on n2: \+ host a b/ms,
+	like($err, qr/^lock_timeout: 0 -> /m,
 	    '... after it has shown the differences');
 	$t->succeeds(qw(config share n1 --yes));
 	is($t->sees('lock_timeout'), '3min 3min 3min', 'the value is shared');

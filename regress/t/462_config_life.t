@@ -129,10 +129,11 @@ subtest 'a node misses three changes' => sub {
 	is($t->sees('work_mem', $name), '13MB', 'its first client gets in');
 	is($t->sees('max_files_per_process', $name), '800',
 	    'PostgreSQL was started with the new values');
-	is($t->file($name, 'pg_ident.conf'), "mine bob shop\n",
-	    'a file that was edited meanwhile is not overwritten');
-	ok($t->wait_status(sub { JSON::PP::encode_json($_[0]{warnings}) =~
-	    /pg_ident/ }, 60, 'a warning'), '... and status warns of it');
+	like($t->file($name, 'pg_ident.conf'), qr/^staff alice shop$/m,
+	    'a file that was edited meanwhile gets the rules too');
+	is(join('', map { FailoverdTest::slurp($_) }
+	    glob $t->path($name, 'pg_ident.conf.replaced-*')), "mine bob shop\n",
+	    '... and the edit is kept in a copy');
 	$t->wait_healthy or BAIL_OUT('not healthy');
 };
 

@@ -12,7 +12,7 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
 
-use ConfigTest qw(RULE spew);
+use ConfigTest qw(spew);
 
 my $t = ConfigTest->start_cluster;
 my $n1 = $t->node('n1');
@@ -41,24 +41,23 @@ sub edit
 	$t->succeeds('reload', $node);
 }
 
+# The agents share any other edit of the rules; see test 341.
 subtest 'rules' => sub {
-	edit('n1', 'pg_hba.conf', RULE . "\n$hba");
-	is($t->sees('work_mem'), '4MB refused refused', 'a new rule is in force');
-	warns(qr/^n1 accepts clients that n2 and n3 refuse \(pg_hba.conf line 1\)/,
-	    'status names it');
-	like(join('', $t->ctl(@$_)) =~ s/\s+/ /gr, qr/n1 accepts clients that n2/,
+	my $own = "# failoverd: begin of this node's own rules\n$hba" .
+	    "# failoverd: end of this node's own rules\n";
+
+	edit('n1', 'pg_hba.conf', "# another comment\n" . $hba =~ s/ +/\t/gr);
+	warns(qr/\A\z/, 'comments and spacing are no difference');
+	edit('n1', 'pg_hba.conf', $own);
+	warns(qr/^n2 and n3 accept clients that the primary n1 refuses \(pg_hba/,
+	    'status names a difference that the agents leave');
+	like(join('', $t->ctl(@$_)) =~ s/\s+/ /gr, qr/clients that the primary n1/,
 	    "so does @$_") for [ 'reload' ], [ 'check' ],
 	    [ qw(switchover n2 --dry-run) ], [ qw(maintenance n1 on) ],
 	    [ qw(restart --rolling) ];
-	edit('n1', 'pg_hba.conf', "# another comment\n" . $hba =~ s/ +/\t/gr);
-	is($t->sees('work_mem', 'n1'), 'refused', 'a removed rule is gone');
-	warns(qr/\A\z/, 'comments and spacing are no difference');
-	edit('n3', 'pg_hba.conf', RULE . "\n$hba");
-	warns(qr/^n3 accepts clients that the primary n1 refuses/, 'on a standby');
-	edit('n3', 'pg_hba.conf', $hba);
-	edit('n1', 'pg_ident.conf', "staff alice shop\n");
-	warns(qr/\(pg_ident.conf line 1\)/, 'a map');
-	edit('n1', 'pg_ident.conf', '');
+	$t->refuses(qr/config share n1/, qw(hba add local x y peer));
+	edit('n1', 'pg_hba.conf', $hba);
+	warns(qr/\A\z/, '... until it is gone');
 };
 
 # The nodes share one PostgreSQL installation, but a relative library path is

@@ -3,8 +3,8 @@
  * node's files.
  *
  * The two files written for `config set` belong to failoverd and always match
- * the document.  The user's files are changed only once per command, so that a
- * later edit or ALTER SYSTEM is never undone.  The file "installed" records
+ * the document.  The user's files are changed only once per version, so that a
+ * later edit or ALTER SYSTEM is not undone here.  The file "installed" records
  * which changes have been made.
  */
 #include "configuration/configuration_node.h"
@@ -15,6 +15,7 @@
 
 #include "configuration/configuration_store.h"
 #include "configuration/rule_list.h"
+#include "core/shorten.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/json_text.h"
@@ -148,41 +149,81 @@ has_untried(const struct installer *in, const char *scope)
 /* ---- rules ---- */
 
 /*
- * Returns true if the rule file may be overwritten: its rules must be either
- * those that this agent last wrote, or those on which a change not yet
- * installed was based.  A newly joined node keeps the file that it copied from
- * another node, which may be newer than the cluster-wide list.
+ * Returns true if the file has other rules than those that this agent last wrote,
+ * and than those on which a change not yet installed was based.
  */
 static bool
-may_replace(const struct installer *in, const struct rule_file *file,
-    const json_t *list, const json_t *done)
+was_edited(const struct rule_file *file, const json_t *list, const json_t *done)
 {
-	if (file->text == NULL || file->text[0] == '\0')
-		return true;
-	if (joined_after(in, list) &&
-	    strstr(file->text, RULE_LIST_HEAD) != NULL)
-		return false;
-	return strcmp(file->digest, json_text(done, "digest")) == 0 ||
-	    json_number_of(json_object_get(list, "replaces"), file->digest) >
+	return strcmp(file->digest, json_text(done, "digest")) != 0 &&
+	    json_number_of(json_object_get(list, "replaces"), file->digest) <=
 	    json_number_of(done, "version");
+}
+
+/*
+ * The next change overwrites the usual backup copy, so this one is named after
+ * its rules.  The record holds the name until the agent has made an event of it.
+ */
+static int
+replace_with_copy(struct installer *in, const struct rule_file *file)
+{
+	const char *copy = PATH_FORMAT("%s.replaced-%.8s", file->path,
+	    file->digest);
+
+	if (file_replace(copy, file->text, 0600, in->errmsg) != 0 ||
+	    rule_file_replace(file, in->errmsg) != 0)
+		return -1;
+	json_object_set_new(json_child(in->record, "copies"),
+	    RULES_FILE(file->ident), control_text(strrchr(copy, '/') + 1));
+	return 0;
+}
+
+static void
+make_event(struct installer *in)
+{
+	const json_t *copies = json_object_get(in->record, "copies");
+
+	if (copies == NULL || in->install->starting)
+		return;
+	shorten_format(in->install->event, sizeof(in->install->event),
+	    "has replaced its rules with the cluster's, and kept the former "
+	    "ones in %s%s%s",
+	    json_text(copies, RULES_FILE(false)),
+	    json_object_size(copies) > 1 ? " and " : "",
+	    json_text(copies, RULES_FILE(true)));
+	json_object_del(in->record, "copies");
 }
 
 static int
 replace_rules(struct installer *in, struct rule_file *file, const json_t *list,
     const json_t *done)
 {
-	if (rule_file_prepare(file, list, in->errmsg) != 0)
-		return -1;
-	if (may_replace(in, file, list, done)) {
-		if (rule_file_replace(file, in->errmsg) != 0)
-			return -1;
-	} else if (strcmp(file->digest, file->next_digest) != 0) {
-		log_warning("conf",
-		    "\"%s\" was edited on this node, so the cluster's rules "
-		    "were not written to it",
-		    file->path);
+	const json_t *primary = rule_list_primary(list);
+	const bool has_text = file->text != NULL && file->text[0] != '\0';
+	bool differs;
+	int result = 0;
+
+	/* The node that the rules came from may have been edited again. */
+	if (json_number_of(primary, "member") == in->install->member_id) {
+		shorten_copy(file->next_digest, sizeof(file->next_digest),
+		    json_text(primary, "digest"));
 		return 0;
 	}
+	if (rule_file_prepare(file, list, in->errmsg) != 0)
+		return -1;
+	differs = strcmp(file->digest, file->next_digest) != 0;
+	/* A new node has copied its file, which may be newer than the list. */
+	if (has_text && joined_after(in, list) &&
+	    strstr(file->text, RULE_LIST_HEAD) != NULL) {
+		if (differs)
+			return 0;
+	} else if (has_text && differs &&
+	    (was_edited(file, list, done) || file->drops_includes))
+		result = replace_with_copy(in, file);
+	else if (differs || primary == NULL)
+		result = rule_file_replace(file, in->errmsg);
+	if (result != 0)
+		return -1;
 	in->install->changed = true;
 	return in->install->starting && !file->ident ?
 	    postgres_trust_hba(in->pg, in->errmsg) :
@@ -217,7 +258,7 @@ static int
 install_and_record(struct installer *in)
 {
 	const char *path = PATH_JOIN(in->pg->state_dir,
-	    CONFIGURATION_DIRECTORY "/installed");
+	    CONFIGURATION_INSTALLED);
 	char *text;
 	json_t *before;
 	int result = 0;
@@ -233,6 +274,7 @@ install_and_record(struct installer *in)
 	    (install_settings(in) != 0 || install_rules(in, false) != 0 ||
 		install_rules(in, true) != 0))
 		result = -1;
+	make_event(in);
 	text = json_equal(before, in->record) ? NULL :
 						configuration_dump(in->record);
 	if (text != NULL && file_write_text(path, text, in->errmsg) != 0)
@@ -263,7 +305,9 @@ configuration_install(const struct postgres *pg,
 	 * Leave a stopped server's data directory alone: a clone may be writing
 	 * to it.
 	 */
-	if (install->starting || postgres_is_running(pg, NULL))
+	install->was_skipped = !install->starting &&
+	    !postgres_is_running(pg, NULL);
+	if (!install->was_skipped)
 		result = install_and_record(&in);
 	pthread_mutex_unlock(&install_lock);
 	install->untried = install->starting &&

@@ -54,25 +54,43 @@ rule_file_read(struct rule_file *file, const struct postgres *pg, bool ident,
 	    file->digest, errmsg);
 }
 
-int
-rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg)
+static int
+merge(struct rule_file *file, const json_t *list, bool check, char *errmsg)
 {
 	char *shared = json_to_bytes(json_object_get(list, "text"));
 
-	if (list == NULL)
-		return examine(file, file->text != NULL ? file->text : "", true,
-		    file->next_digest, errmsg);
 	if (shared == NULL)
 		return fail(errmsg,
 		    "the cluster's configuration does not "
 		    "include the contents of %s",
 		    RULES_FILE(file->ident));
+	free(file->next);
 	file->next = rule_list_merge(shared,
 	    file->text != NULL ? file->text : "", file->ident, errmsg);
 	free(shared);
 	return file->next == NULL ?
 	    -1 :
-	    examine(file, file->next, true, file->next_digest, errmsg);
+	    examine(file, file->next, check, file->next_digest, errmsg);
+}
+
+int
+rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg)
+{
+	const json_t *primary = rule_list_primary(list);
+
+	if (list == NULL)
+		return examine(file, file->text != NULL ? file->text : "", true,
+		    file->next_digest, errmsg);
+	/* Include lines stay if they give the same rules as on the primary. */
+	if (json_object_get(primary, "text") != NULL) {
+		if (merge(file, primary, false, errmsg) == 0 &&
+		    strcmp(file->next_digest, json_text(primary, "digest")) ==
+			0)
+			list = primary;
+		else
+			file->drops_includes = true;
+	}
+	return merge(file, list, true, errmsg);
 }
 
 int

@@ -23,6 +23,8 @@ struct rule_file {
 	/* new contents, with the cluster-wide rules merged in */
 	char *next;
 	char next_digest[CONFIGURATION_HEX_SIZE];
+	/* The new contents have the lines of the primary's included files. */
+	bool drops_includes;
 	json_t *values, *objections; /* for trial_start_rules() */
 };
 

@@ -9,6 +9,18 @@
 #include <string.h>
 
 #include "lib/fail.h"
+#include "lib/json_text.h"
+
+const json_t *
+rule_list_primary(const json_t *list)
+{
+	const json_t *primary = json_object_get(list, "primary");
+
+	return json_equal(json_object_get(primary, "version"),
+		   json_object_get(list, "version")) ?
+	    primary :
+	    NULL;
+}
 
 const char *
 rule_list_line(const char *text, unsigned number)

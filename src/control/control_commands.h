@@ -97,6 +97,7 @@ enum request_flag {
 	X("config-store", control_config_store, AT_NODE)                       \
 	X("config-commit", control_config_commit, AT_COORDINATOR | ACTS)       \
 	X("config-install", control_config_install, AT_NODE)                   \
+	X("config-rules", control_config_rules, HERE_ONLY)                     \
 	X("config-parameters", control_config_parameters, AT_NODE)             \
 	X("config-summary", control_config_summary, AT_NODE)                   \
 	X("config-compare", control_config_compare, HERE_ONLY)                 \

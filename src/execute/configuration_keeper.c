@@ -22,7 +22,8 @@
 #include "lib/log.h"
 #include "postgres/postgres_fallback.h"
 
-#define RETRY_MS 1000
+#define RETRY_MS     1000
+#define RETRY_MAX_MS 60000
 /*
  * A failure to install the configuration is not reported if it clears up within
  * this time.
@@ -184,11 +185,17 @@ install_done(void *arg, const char *error)
 	    (job->result == 0 &&
 		!configuration_id_equals(&keeper->installed, &job->install.id)))
 		execute_reload(keeper->server->execute);
+	if (job->install.event[0] != '\0')
+		server_note_cut_short(keeper->server, job->install.event);
 	keeper->installed = job->install.id;
 	keeper->postmaster = job->postmaster;
 	if (job->result != 0)
 		keeper->installed.version = 0;
+	keeper->was_skipped = job->install.was_skipped;
 	finish(job, error);
+	if (keeper->was_skipped)
+		keeper->failed_at = keeper->failing_since =
+		    keeper->server->local->now;
 }
 
 /* ---- main loop ---- */
@@ -207,6 +214,7 @@ lacks_files(const struct configuration_keeper *keeper)
 
 	return keeper->stored.version != 0 && guarded_is_running(server) &&
 	    (keeper->recheck ||
+		(keeper->was_skipped && server->was_answering) ||
 		keeper->postmaster != server_postmaster(server) ||
 		!configuration_id_equals(&keeper->installed, &keeper->stored));
 }
@@ -247,6 +255,19 @@ knows_agreed_state(const struct local *local)
 	return index != 0 && local->state.applied >= index;
 }
 
+/* An installation starts a trial server, so it is tried less and less often. */
+static int64_t
+retry_ms(const struct configuration_keeper *keeper)
+{
+	const int64_t ms = monotime_diff_ms(keeper->failed_at,
+			       keeper->failing_since) /
+	    4;
+
+	if (lacks_text(keeper) || ms < RETRY_MS)
+		return RETRY_MS;
+	return ms < RETRY_MAX_MS ? ms : RETRY_MAX_MS;
+}
+
 void
 configuration_keeper_turn(struct configuration_keeper *keeper)
 {
@@ -254,6 +275,8 @@ configuration_keeper_turn(struct configuration_keeper *keeper)
 	const struct local *local = server->local;
 
 	server->configuration.awaited = false;
+	if (local->state.configuration.version >= keeper->shared_version)
+		keeper->shared_version = 0;
 	if (local->state.level < LEVEL_CONFIGURATION || local->removed ||
 	    state_member(&local->state, local_self(local)) == NULL)
 		return;
@@ -262,7 +285,8 @@ configuration_keeper_turn(struct configuration_keeper *keeper)
 	if (!keeper->busy && knows_agreed_state(local) &&
 	    (lacks_text(keeper) || lacks_files(keeper)) &&
 	    (monotime_is_never(keeper->failed_at) ||
-		monotime_diff_ms(local->now, keeper->failed_at) >= RETRY_MS))
+		monotime_diff_ms(local->now, keeper->failed_at) >=
+		    retry_ms(keeper)))
 		begin_job(keeper);
 }
 
@@ -285,7 +309,8 @@ keeps_failing(const struct configuration_keeper *keeper)
 bool
 configuration_keeper_is_done(const struct configuration_keeper *keeper)
 {
-	return !keeper->busy &&
+	return !keeper->busy && !keeper->is_sharing &&
+	    keeper->shared_version == 0 &&
 	    (keeps_failing(keeper) ||
 		(!lacks_text(keeper) && !lacks_files(keeper)));
 }

@@ -35,6 +35,7 @@ judged(struct execute *ex, const char *error)
 
 	run->judged = run->stamp;
 	run->answering = false;
+	ex->server->rule_loads++;
 	if (strcmp(run->error, error) == 0)
 		return;
 	shorten_copy(run->error, sizeof(run->error), error);

@@ -64,6 +64,7 @@ look(struct agent_services *table, bool beat)
 	}
 	secrets_turn(&services->membership.secrets);
 	configuration_keeper_turn(&services->configuration);
+	rule_sharing_turn(&services->rules);
 	drift_watch_turn(&services->drift);
 	logical_watch_turn(&services->agent.server);
 	outage_keeper_turn(&services->outages, beat);
@@ -411,6 +412,7 @@ wire_control(struct services *services, struct control_parts *parts)
 		.stop_at = end_at };
 	services->configuration.server = &agent->server;
 	services->configuration.asker = &services->membership.asker;
+	services->rules.keeper = &services->configuration;
 	services->drift.keeper = &services->configuration;
 	services->pages.server = &agent->server;
 	services->pages.asker = &services->membership.asker;
@@ -423,6 +425,7 @@ wire_control(struct services *services, struct control_parts *parts)
 	*parts = (struct control_parts){ .local = &agent->local,
 		.server = &agent->server,
 		.configuration = &services->configuration,
+		.rules = &services->rules,
 		.drift = &services->drift,
 		.pages = &services->pages,
 		.coordinator = &agent->coordinator,

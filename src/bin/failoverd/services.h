@@ -12,6 +12,7 @@
 #include "execute/configuration_keeper.h"
 #include "execute/drift_watch.h"
 #include "execute/page_watch.h"
+#include "execute/rule_sharing.h"
 #include "execute/sequence_watch.h"
 #include "health/outage_keeper.h"
 #include "health/window_keeper.h"
@@ -27,6 +28,7 @@ struct services {
 
 	struct membership membership;
 	struct configuration_keeper configuration;
+	struct rule_sharing rules;
 	struct drift_watch drift;
 	struct page_watch pages;
 	struct sequence_watch sequences;

@@ -17,6 +17,7 @@
 #include "configuration/tuning.h"
 #include "core/shorten.h"
 #include "execute/configuration_keeper.h"
+#include "execute/rule_sharing.h"
 #include "execute/text_fetch.h"
 #include "lib/fail.h"
 #include "lib/stop_point.h"
@@ -279,4 +280,13 @@ control_config_install(struct request *r)
 	configuration_keeper_recheck(r->parts->configuration);
 	request_wait(r, await_install);
 	local_ask_turn(r->local, TURN_CHANGE);
+}
+
+/* ---- config-rules ---- */
+
+void
+control_config_rules(struct request *r)
+{
+	rule_sharing_hear(r->parts->rules, r->args);
+	request_data(r, NULL);
 }

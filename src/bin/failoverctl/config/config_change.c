@@ -241,6 +241,31 @@ patroni_set_everywhere(const struct config_change *change, const char *name,
 	return true;
 }
 
+/* The first change takes over the parameters that Patroni had set. */
+static void
+add_values_of_patroni(struct config_change *change, json_t *document)
+{
+	json_t *facts = json_object_get(change->facts, change->reference),
+	       *value;
+	const char *name;
+	bool has_added = false;
+
+	json_object_foreach(json_object_get(facts, "patroni"), name, value)
+		if (patroni_set_everywhere(change, name, value) &&
+		    configuration_value(document, CONFIGURATION_ALL, name) ==
+			NULL &&
+		    config_reserved(change, name, json_string_value(value)) ==
+			NULL) {
+			configuration_set(document, CONFIGURATION_ALL, name,
+			    json_string_value(value));
+			has_added = true;
+		}
+	if (has_added)
+		config_note(change,
+		    "The parameters that Patroni had set are now the cluster's "
+		    "values; failoverctl config export lists them.");
+}
+
 /*
  * Builds a configuration document from the nodes' files, for a cluster that has
  * no committed document.  The values come from a restored backup or from the
@@ -252,17 +277,8 @@ document_from_files(struct config_change *change)
 	json_t *document = json_object(), *facts, *value;
 	const char *node, *name;
 
+	add_values_of_patroni(change, document);
 	facts = json_object_get(change->facts, change->reference);
-	json_object_foreach(json_object_get(facts, "patroni"), name, value)
-		if (patroni_set_everywhere(change, name, value) &&
-		    config_reserved(change, name, json_string_value(value)) ==
-			NULL)
-			configuration_set(document, CONFIGURATION_ALL, name,
-			    json_string_value(value));
-	if (json_object_size(document) > 0)
-		config_note(change,
-		    "The parameters that Patroni had set are now the cluster's "
-		    "values; failoverctl config export lists them.");
 	json_object_foreach(json_object_get(facts, "cluster"), name, value)
 		configuration_set(document, CONFIGURATION_ALL, name,
 		    json_string_value(value));
@@ -308,8 +324,8 @@ read_committed_document(struct config_change *change)
 	return 0;
 }
 
-int
-config_open(struct config_change *change, struct cli *cli, bool with_rules)
+static int
+read_cluster(struct config_change *change, struct cli *cli, bool with_rules)
 {
 	const json_t *node;
 
@@ -342,6 +358,8 @@ config_open(struct config_change *change, struct cli *cli, bool with_rules)
 		return -1;
 	if (change->next == NULL)
 		change->next = document_from_files(change);
+	else if (json_object_del(change->next, "only_for_rules") == 0)
+		add_values_of_patroni(change, change->next);
 	/*
 	 * The timestamp ensures that two identical commands produce different
 	 * documents.
@@ -351,6 +369,21 @@ config_open(struct config_change *change, struct cli *cli, bool with_rules)
 		(json_int_t)clock_wall_us(), "version",
 		json_number_of(change->state.id, "version") + 1));
 	return 0;
+}
+
+int
+config_open(struct config_change *change, struct cli *cli, bool with_rules)
+{
+	const int result = read_cluster(change, cli, with_rules);
+
+	/* The primary may have shared an edit of its rules in the meantime. */
+	if (result != 0 ||
+	    config_ask(change, NULL, "config-state", NULL) != 0 ||
+	    json_equal(change->state.id,
+		config_state_read(answer_data(&change->answer)).id))
+		return result;
+	config_close(change);
+	return read_cluster(change, cli, with_rules);
 }
 
 void

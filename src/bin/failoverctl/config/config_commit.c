@@ -293,8 +293,8 @@ verify_parameters(struct config_change *change, const char *node)
 }
 
 /*
- * Verifies that a node has installed the new rules.  A node does not overwrite
- * a rules file that was edited by hand after the change was validated.
+ * Verifies that a node has installed the new rules, and has not been edited by
+ * hand since.
  */
 static int
 verify_rules(struct config_change *change, const char *node)
@@ -316,9 +316,7 @@ verify_rules(struct config_change *change, const char *node)
 		if (!json_equal(digest,
 			configuration_scope(facts, file, "digest"))) {
 			result = config_refuse(change, NULL,
-			    "the node's %s was edited in the meantime, so the "
-			    "file was not overwritten",
-			    file);
+			    "the node's %s was edited in the meantime", file);
 			change->answer.exit = EXIT_BEGUN_FAILED;
 		}
 	json_decref(facts);

@@ -315,8 +315,8 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
 
 /*
  * Stores the rule list in the new document, with the digests of the lists that
- * it replaces.  A node overwrites its file only if the digest of its current
- * rules is among them.
+ * it replaces.  A node whose rules are not among them keeps a copy of its file,
+ * and records an event.
  */
 static void
 put_list(struct config_change *change, bool ident, const char *text)

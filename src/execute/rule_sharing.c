@@ -1,0 +1,295 @@
+/*
+ * rule_sharing.c - makes the rules of pg_hba.conf and pg_ident.conf that are in
+ * effect on the primary those of all nodes.
+ *
+ * The primary commits its rules as a new version of the cluster's configuration,
+ * with the requests that failoverctl uses.  It does so when they have changed, or
+ * when a standby says that it has others.  A standby never undoes an edit on its
+ * own, because the primary may have the same edit and be unable to share it.
+ */
+#include "execute/rule_sharing.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "configuration/configuration_messages.h"
+#include "core/state_upgrade.h"
+#include "execute/execute.h"
+#include "lib/fail.h"
+#include "lib/json_text.h"
+
+#define RETRY_MS 3000
+/* A tool that edits all nodes in turn gets this long to reach the primary. */
+#define TELL_MS 10000
+
+/* One look, and the commit that may follow it. */
+struct sharing_job {
+	struct rule_sharing *sharing; /* This is NULL once the job has ended. */
+	const struct node_asker *asker;
+	struct rules_look look;
+	uint64_t situation;
+	char *text;
+	json_t *id, *holders;
+	unsigned references, votes_missing;
+	struct transfer {
+		struct sharing_job *job;
+		char node[NAME_MAX_LEN + 1];
+		bool is_to_voter;
+		size_t offset;
+	} transfers[MEMBERS_MAX];
+};
+
+/* The commit does not wait for slow nodes, so their transfers outlast the job. */
+static void
+end_job(struct sharing_job *job, bool succeeded)
+{
+	struct rule_sharing *sharing = job->sharing;
+	struct local *local = sharing->keeper->server->local;
+
+	if (succeeded) {
+		memcpy(sharing->rules, job->look.rules, sizeof(sharing->rules));
+		sharing->situation = job->situation;
+		sharing->version = job->look.id.version;
+		sharing->tell_at = monotime_add_ms(local->now, TELL_MS);
+	} else
+		sharing->retry_at = monotime_add_ms(local->now, RETRY_MS);
+	if (succeeded && job->text != NULL)
+		sharing->keeper->shared_version = job->look.id.version + 1;
+	sharing->busy = sharing->keeper->is_sharing = false;
+	job->sharing = NULL;
+	local_ask_turn(local, TURN_STEP);
+}
+
+static void
+release(struct sharing_job *job)
+{
+	if (--job->references > 0)
+		return;
+	if (job->sharing != NULL)
+		end_job(job, false);
+	json_decref(job->look.next);
+	json_decref(job->id);
+	json_decref(job->holders);
+	free(job->text);
+	free(job);
+}
+
+/* ---- committing the primary's rules ---- */
+
+static bool
+is_success(const json_t *line)
+{
+	return line != NULL && json_number_of(line, "exit") == 0;
+}
+
+static void
+committed(void *job, json_t *line)
+{
+	end_job(job, is_success(line));
+	release(job);
+}
+
+static void
+add_holder(const struct transfer *transfer)
+{
+	struct sharing_job *job = transfer->job;
+
+	if (job->votes_missing == 0)
+		return;
+	json_object_set_new(job->holders, transfer->node, json_true());
+	if (!transfer->is_to_voter || --job->votes_missing > 0)
+		return;
+	job->references++;
+	node_ask(job->asker, NULL, "config-commit",
+	    MESSAGE_JSON_OF(config_commit, .id = job->id,
+		.holders = job->holders,
+		.events = json_object_get(job->look.next, "changes")),
+	    committed, job);
+}
+
+static void piece_stored(void *arg, json_t *line);
+
+static void
+send_piece(struct transfer *transfer)
+{
+	struct sharing_job *job = transfer->job;
+	const bool is_local = strcmp(transfer->node, job->look.node) == 0;
+	char piece[CONFIGURATION_PIECE_MAX + 1];
+
+	snprintf(piece, sizeof(piece), "%.*s", CONFIGURATION_PIECE_MAX,
+	    job->text + transfer->offset);
+	job->references++;
+	node_ask(job->asker, is_local ? NULL : transfer->node, "config-store",
+	    MESSAGE_JSON_OF(config_store, .id = job->id, .piece = piece,
+		.offset = (json_int_t)transfer->offset,
+		.size = (json_int_t)strlen(job->text)),
+	    piece_stored, transfer);
+}
+
+static void
+piece_stored(void *arg, json_t *line)
+{
+	struct transfer *transfer = arg;
+
+	transfer->offset += CONFIGURATION_PIECE_MAX;
+	if (is_success(line) && transfer->offset < strlen(transfer->job->text))
+		send_piece(transfer);
+	else if (is_success(line))
+		add_holder(transfer);
+	release(transfer->job);
+}
+
+static void
+store_everywhere(struct sharing_job *job, const struct state *state)
+{
+	char hex[CONFIGURATION_HEX_SIZE];
+	unsigned voters = 0;
+
+	job->holders = json_object();
+	job->id = json_pack("{s:I,s:s}", "version",
+	    json_number_of(job->look.next, "version"), "digest",
+	    configuration_digest(job->text, hex));
+	for (uint32_t i = 0; i < state->member_count; i++)
+		voters += state->members[i].voter;
+	job->votes_missing = voters / 2 + 1;
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		struct transfer *transfer = &job->transfers[i];
+
+		transfer->job = job;
+		transfer->is_to_voter = state->members[i].voter;
+		memcpy(transfer->node, state->members[i].name,
+		    sizeof(transfer->node));
+		send_piece(transfer);
+	}
+}
+
+/* ---- looking at this node's rules ---- */
+
+static int
+look_run(void *arg, char *errmsg)
+{
+	struct sharing_job *job = arg;
+
+	if (rules_in_effect_look(&job->look, errmsg) != 0)
+		return -1;
+	if (job->look.next != NULL &&
+	    (job->text = configuration_dump(job->look.next)) == NULL)
+		return fail(errmsg, "out of memory");
+	return 0;
+}
+
+static void
+look_done(void *arg, const char *error)
+{
+	struct sharing_job *job = arg;
+
+	if (job->text != NULL)
+		store_everywhere(job,
+		    &job->sharing->keeper->server->local->state);
+	else
+		end_job(job, error == NULL);
+	release(job);
+}
+
+static void
+begin_job(struct rule_sharing *sharing, uint64_t situation, bool is_primary)
+{
+	const struct server *server = sharing->keeper->server;
+	const struct local *local = server->local;
+	struct sharing_job *job = malloc(sizeof(*job));
+
+	if (job == NULL)
+		return;
+	*job = (struct sharing_job){ .sharing = sharing,
+		.asker = sharing->keeper->asker,
+		.situation = situation,
+		.references = 1,
+		.look = { .pg = server->pg,
+		    .id = local->state.configuration,
+		    .member_id = local_self(local),
+		    .next_member = local->state.next_member_id,
+		    .shares = is_primary && local->state.member_count > 1 } };
+	memcpy(job->look.node, local->conf.node, sizeof(job->look.node));
+	memcpy(job->look.rules, sharing->rules, sizeof(sharing->rules));
+	sharing->busy = true;
+	sharing->keeper->is_sharing = job->look.shares;
+	background_start(local->loop, NULL, WORKERS_INSPECT, look_run,
+	    look_done, job, 0);
+}
+
+/* A standby that has the installed rules is silent, so a change never repeats. */
+static void
+tell_primary(struct rule_sharing *sharing, const char *primary)
+{
+	const struct rules_in_effect *rules = sharing->rules;
+	const struct config_rules message = {
+		.version = (json_int_t)sharing->version,
+		.hba = rules[0].are_installed ? "" : rules[0].digest,
+		.ident = rules[1].are_installed ? "" : rules[1].digest
+	};
+
+	sharing->tell_at = monotime_add_ms(sharing->keeper->server->local->now,
+	    TELL_MS);
+	if (message.hba[0] != '\0' || message.ident[0] != '\0')
+		node_ask(sharing->keeper->asker, primary, "config-rules",
+		    config_rules_json(&message), NULL, NULL);
+}
+
+void
+rule_sharing_hear(struct rule_sharing *sharing, const json_t *message)
+{
+	const struct config_rules heard = config_rules_read(message);
+
+	if (sharing->busy || (uint64_t)heard.version != sharing->version)
+		return;
+	for (int ident = 0; ident < 2; ident++) {
+		struct rules_in_effect *rules = &sharing->rules[ident];
+		const char *digest = ident ? heard.ident : heard.hba;
+
+		if (digest[0] == '\0' || rules->digest[0] == '\0' ||
+		    strcmp(digest, rules->digest) == 0)
+			continue;
+		rules->differ_on_standby = true;
+		sharing->situation = 0;
+	}
+}
+
+/* Returns true if PostgreSQL has loaded the cluster's newest configuration. */
+static bool
+is_settled(const struct configuration_keeper *keeper)
+{
+	const struct server *server = keeper->server;
+	const struct state *state = &server->local->state;
+
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (state->members[i].phase == MEMBER_WATCHED)
+			return false;
+	return state_phase(state) == REIGN_OPEN && !server->local->removed &&
+	    state_open_upgrade(state) == NULL && guarded_is_running(server) &&
+	    !server->configuration.awaited && keeper->error[0] == '\0' &&
+	    configuration_keeper_is_done(keeper) &&
+	    execute_is_reloaded(server->execute);
+}
+
+void
+rule_sharing_turn(struct rule_sharing *sharing)
+{
+	const struct server *server = sharing->keeper->server;
+	const struct local *local = server->local;
+	const struct reign *reign = state_reign(&local->state);
+	uint64_t situation;
+	bool is_primary;
+
+	if (sharing->busy || !is_settled(sharing->keeper) ||
+	    monotime_before(local->now, sharing->retry_at))
+		return;
+	is_primary = reign->primary_id == local_self(local);
+	/* None of these numbers ever goes down. */
+	situation = reign->epoch + local->state.configuration.version +
+	    local->state.next_member_id + server->rule_loads;
+	if (situation != sharing->situation)
+		begin_job(sharing, situation, is_primary);
+	else if (!is_primary && !monotime_before(local->now, sharing->tell_at))
+		tell_primary(sharing, reign->name);
+}
