@@ -117,10 +117,10 @@ subtest 'a subscription, and a consumer that is ahead' => sub {
 	$t->outside('CREATE TABLE orders (n int)', 'CREATE PUBLICATION empty',
 	    "CREATE SUBSCRIPTION reader CONNECTION '" . $t->conninfo . "' PUBLICATION p");
 	$t->sql(qq{CREATE SUBSCRIPTION "Feed" CONNECTION '$outside' PUBLICATION empty }
-	    . 'WITH (slot_name = feed)',
+	    . 'WITH (slot_name = feed, synchronous_commit = local)',
 	    "ALTER ROLE ALL SET synchronous_commit = 'False'");
 	like($t->wait_finding('subscriptions')->{text}, qr/"Feed"/,
-	    'a subscription with the default synchronous_commit is a finding');
+	    'a subscription with a low synchronous_commit is a finding');
 	like($t->wait_finding('synchronous_commit')->{text}, qr/ROLE ALL/,
 	    'so is a default for all roles, however it is spelt');
 	$t->sql('ALTER ROLE ALL RESET synchronous_commit');

@@ -66,6 +66,7 @@ look(struct agent_services *table, bool beat)
 	configuration_keeper_turn(&services->configuration);
 	rule_sharing_turn(&services->rules);
 	drift_watch_turn(&services->drift);
+	subscription_watch_turn(&services->subscriptions);
 	logical_watch_turn(&services->agent.server);
 	outage_keeper_turn(&services->outages, beat);
 	event_log_follow(&services->events, &services->agent.local);
@@ -413,6 +414,7 @@ wire_control(struct services *services, struct control_parts *parts)
 	services->configuration.server = &agent->server;
 	services->configuration.asker = &services->membership.asker;
 	services->rules.keeper = &services->configuration;
+	services->subscriptions.server = &agent->server;
 	services->drift.keeper = &services->configuration;
 	services->pages.server = &agent->server;
 	services->pages.asker = &services->membership.asker;

@@ -14,6 +14,7 @@
 #include "execute/page_watch.h"
 #include "execute/rule_sharing.h"
 #include "execute/sequence_watch.h"
+#include "execute/subscription_watch.h"
 #include "health/outage_keeper.h"
 #include "health/window_keeper.h"
 #include "host_world.h"
@@ -30,6 +31,7 @@ struct services {
 	struct configuration_keeper configuration;
 	struct rule_sharing rules;
 	struct drift_watch drift;
+	struct subscription_watch subscriptions;
 	struct page_watch pages;
 	struct sequence_watch sequences;
 	struct outage_keeper outages;
