@@ -15,6 +15,8 @@ struct rule_sharing {
 	/* These describe the last look that has succeeded. */
 	uint64_t situation, version;
 	struct rules_in_effect rules[2];
+	/* This is the stamp of the agent's pg_hba.conf when it was last examined. */
+	uint64_t own_hba_stamp;
 	monotime_t retry_at, tell_at;
 };
 

@@ -25,6 +25,7 @@ struct disks_look {
 	struct disks_place places[SPACE_COUNT];
 	uint64_t segment_bytes;		/* of WAL; 0 = not known */
 	lsn_t wal_from;			/* its first byte that is there; 0 */
+	uint64_t own_hba_stamp;		/* of the one that failoverd writes */
 	uint64_t hba_stamp;		/* of the user's pg_hba.conf: another
 					 * when it has changed, 0 = not known */
 };
@@ -40,7 +41,7 @@ struct disks {
 	monotime_t asked;
 	struct space space[SPACE_COUNT];
 	struct space_meter meters[SPACE_COUNT];
-	uint64_t wal_needed, hba_stamp;
+	uint64_t wal_needed, hba_stamp, own_hba_stamp;
 	lsn_t wal_from;
 	struct data_files files;
 };

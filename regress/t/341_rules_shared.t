@@ -74,6 +74,18 @@ subtest 'an edit on the primary' => sub {
 	is(shares(), 3, 'each change has one event, and hba add needs none');
 };
 
+subtest 'an edit of the file that SHOW hba_file names' => sub {
+	my $path = $t->answer('n1', 'SHOW hba_file');
+	my $written = slurp($path);
+
+	spew($path, $written =~ s/^(?=host postgres shop)/# /mr);
+	$t->answer('n1', 'SELECT pg_reload_conf()');
+	comes_true(sub { slurp($path) eq $written }, 'it is undone');
+	all_say('4MB', '... and no longer in effect');
+	comes_true(sub { events() =~ /undoes an edit/ }, 'an event says so');
+	like(slurp("$path.edited"), qr/^# host postgres shop/m, 'a copy has the edit');
+};
+
 subtest 'rules that must not spread' => sub {
 	edit('n1', "nonsense\n$shut");
 	$t->wait_finding('pg_hba');

@@ -104,7 +104,8 @@ subtest 'a standby that would not let the others in' => sub {
 	my $rules = slurp($path);
 
 	open my $file, '>', $path or die "$path: $!\n";
-	# Without its first line, the agent would write the file again.
+	# The agent would undo a missing first line, or a wrong checksum.
+	$rules =~ s/^# Checksum.*\n//m;
 	print $file $rules =~ s/\n/\nhost replication all all reject\n/r;
 	close $file or die "$path: $!\n";
 	$n3->answer('SELECT pg_reload_conf()');

@@ -748,7 +748,8 @@ test_hba(void)
 	fake(&pg, 15);
 	snprintf(golden, sizeof(golden),
 	    "# Written by failoverd; edits are lost.  Your own file is\n"
-	    "# \"%s/data/pg_hba.conf\".\n\n"
+	    "# \"%s/data/pg_hba.conf\".\n"
+	    "# Checksum by failoverd: 0000000000000000\n\n"
 	    "# The agent of this node.\n"
 	    "local   all  \"failoverd_agent\"  peer map=failoverd_agent\n"
 	    "local   all  \"postgres\"  peer\n\n"

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "configuration/configuration_messages.h"
+#include "core/shorten.h"
 #include "core/state_upgrade.h"
 #include "execute/execute.h"
 #include "lib/fail.h"
@@ -29,6 +30,7 @@ struct sharing_job {
 	const struct node_asker *asker;
 	struct rules_look look;
 	uint64_t situation;
+	bool own_hba_has_changed, own_hba_is_edited;
 	char *text;
 	json_t *id, *holders;
 	unsigned references, votes_missing;
@@ -171,6 +173,8 @@ look_run(void *arg, char *errmsg)
 {
 	struct sharing_job *job = arg;
 
+	job->own_hba_is_edited = job->own_hba_has_changed &&
+	    postgres_save_hba_edit(&job->look.pg);
 	if (rules_in_effect_look(&job->look, errmsg) != 0)
 		return -1;
 	if (job->look.next != NULL &&
@@ -179,11 +183,30 @@ look_run(void *arg, char *errmsg)
 	return 0;
 }
 
+/*
+ * SHOW hba_file names the agent's own file.  An edit there would seem to work,
+ * and be gone after the next failover.
+ */
+static void
+undo_edit(struct server *server)
+{
+	char text[TEXT_MAX_LEN + 1];
+
+	shorten_format(text, sizeof(text),
+	    "undoes an edit of failoverd's own pg_hba.conf, and keeps it in "
+	    "pg_hba.conf.edited; the file to edit is \"%s\"",
+	    server->pg.user_hba_file);
+	server_note_cut_short(server, text);
+	execute_reload(server->execute);
+}
+
 static void
 look_done(void *arg, const char *error)
 {
 	struct sharing_job *job = arg;
 
+	if (job->own_hba_is_edited)
+		undo_edit(job->sharing->keeper->server);
 	if (job->text != NULL)
 		store_everywhere(job,
 		    &job->sharing->keeper->server->local->state);
@@ -204,6 +227,8 @@ begin_job(struct rule_sharing *sharing, uint64_t situation, bool is_primary)
 	*job = (struct sharing_job){ .sharing = sharing,
 		.asker = sharing->keeper->asker,
 		.situation = situation,
+		.own_hba_has_changed = sharing->own_hba_stamp !=
+		    server->disks.own_hba_stamp,
 		.references = 1,
 		.look = { .pg = server->pg,
 		    .id = local->state.configuration,
@@ -212,6 +237,7 @@ begin_job(struct rule_sharing *sharing, uint64_t situation, bool is_primary)
 		    .shares = is_primary && local->state.member_count > 1 } };
 	memcpy(job->look.node, local->conf.node, sizeof(job->look.node));
 	memcpy(job->look.rules, sharing->rules, sizeof(sharing->rules));
+	sharing->own_hba_stamp = server->disks.own_hba_stamp;
 	sharing->busy = true;
 	sharing->keeper->is_sharing = job->look.shares;
 	background_start(local->loop, NULL, WORKERS_INSPECT, look_run,
@@ -288,7 +314,8 @@ rule_sharing_turn(struct rule_sharing *sharing)
 	/* None of these numbers ever goes down. */
 	situation = reign->epoch + local->state.configuration.version +
 	    local->state.next_member_id + server->rule_loads;
-	if (situation != sharing->situation)
+	if (situation != sharing->situation ||
+	    sharing->own_hba_stamp != server->disks.own_hba_stamp)
 		begin_job(sharing, situation, is_primary);
 	else if (!is_primary && !monotime_before(local->now, sharing->tell_at))
 		tell_primary(sharing, reign->name);

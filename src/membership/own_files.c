@@ -14,7 +14,8 @@
 #include "lib/reserve.h"
 
 #define ENDINGS                                                                \
-	"*(.tmp|.next|.rotated|.made|.pub|.kept|.own|.tried|.origins|.error)"
+	"*(.tmp|.next|.rotated|.made|.pub|.kept|.own|.tried|.origins|.error|"  \
+	".edited)"
 
 /* The CA's key tells whose the certificates are, so it is removed after them. */
 static const struct {

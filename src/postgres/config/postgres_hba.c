@@ -8,12 +8,14 @@
 #include "postgres/postgres.h"
 
 #include <arpa/inet.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -26,6 +28,8 @@
 
 #define HBA_AGENT	"# The agent of this node.\n"
 #define HBA_USER	"\n# From here on: "
+#define HBA_CHECKSUM	"# Checksum by failoverd: "
+#define CHECKSUM_LEN	16
 
 static int
 put_hba_address(struct text_buffer *out, bool tls, const char *address, char *errmsg)
@@ -113,7 +117,8 @@ postgres_hba_text(const struct postgres *pg, const char *const *addresses,
 
 	text_add(&out, "# Written by failoverd; edits are lost.  Your own file "
 	    "is\n"
-	    "# \"%s\".\n\n", pg->user_hba_file);
+	    "# \"%s\".\n" HBA_CHECKSUM "%0*d\n\n", pg->user_hba_file,
+	    CHECKSUM_LEN, 0);
 	put_agent_lines(&out, pg);
 	text_add(&out, "# Only members of the cluster may connect as this "
 	    "role.\n");
@@ -145,6 +150,41 @@ beside(const struct postgres *pg, const char *ending, char path[BESIDE_MAX])
 	return path;
 }
 
+/*
+ * Stores in the text's checksum line the checksum of all other bytes.  Returns
+ * true if the line had another value.
+ */
+static bool
+renew_checksum(char *text)
+{
+	char *at = text != NULL ? strstr(text, HBA_CHECKSUM) : NULL;
+	char sum[CHECKSUM_LEN + 1];
+	bool differs;
+
+	if (at == NULL || strlen(at += strlen(HBA_CHECKSUM)) < CHECKSUM_LEN)
+		return false;
+	snprintf(sum, sizeof(sum), "%0*" PRIx64, CHECKSUM_LEN, fnv_add_text(
+	    fnv_add(FNV_BEGIN, text, (size_t)(at - text)), at + CHECKSUM_LEN));
+	differs = memcmp(at, sum, CHECKSUM_LEN) != 0;
+	memcpy(at, sum, CHECKSUM_LEN);
+	return differs;
+}
+
+bool
+postgres_save_hba_edit(const struct postgres *pg)
+{
+	char path[BESIDE_MAX], errmsg[ERRMSG_MAX], *text = NULL;
+	bool is_edited;
+
+	(void)file_load(pg->hba_file, &text, errmsg);
+	is_edited = renew_checksum(text);
+	if (is_edited)
+		(void)file_replace(beside(pg, "edited", path), text, 0600,
+		    errmsg);
+	free(text);
+	return is_edited;
+}
+
 static int
 write_with(const struct postgres *pg, const char *const *addresses,
     unsigned address_count, const char *user, unsigned *first_line,
@@ -160,6 +200,7 @@ write_with(const struct postgres *pg, const char *const *addresses,
 	*first_line = 3;
 	while (at != NULL && at > text)
 		*first_line += *--at == '\n';
+	(void)renew_checksum(text);
 	result = file_replace(pg->hba_file, text, 0600, errmsg);
 	free(text);
 	return result;
@@ -250,6 +291,7 @@ renew_agent_lines(void *arg, const char *text, struct text_buffer *out)
 		text = end + 2;
 	}
 	text_add(out, "%s", text != NULL ? text : "");
+	(void)renew_checksum(out->text);
 	return 0;
 }
 

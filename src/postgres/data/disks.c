@@ -114,6 +114,7 @@ disks_measure(const struct postgres *pg, bool has_data,
 	measure(state_dir, &look->places[SPACE_STATE]);
 	if (!has_data)
 		return;
+	look->own_hba_stamp = stamp_of(pg->hba_file);
 	look->at = SPACE_DATA;
 	/* The one names maps of the other. */
 	look->hba_stamp = stamp_of(pg->user_hba_file) ^
@@ -198,6 +199,7 @@ done(void *job, const char *error)
 	disks->wal_needed = SPACE_SEGMENTS * r->look.segment_bytes;
 	disks->wal_from = r->look.wal_from;
 	disks->hba_stamp = r->look.hba_stamp;
+	disks->own_hba_stamp = r->look.own_hba_stamp;
 	for (i = 0; i < SPACE_COUNT; i++)
 		take(disks, i, &r->look.places[i].space);
 	if (data_files_end(&disks->files, &r->files, disks->local->now))
