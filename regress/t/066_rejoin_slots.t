@@ -165,8 +165,9 @@ $t->survives('no replication slot is left for a standby' => sub {
 	    =~ /all replication slots are in use/ }, 60, 'the refusal'),
 	    'its own is refused');
 	$other->cut_port('pg_port');
-	ok($ledger->wait_more(10, 60, 'beside'),
-	    'a client writes with no standby');
+	ok($t->wait_until(sub { ($primary->psql('SHOW synchronous_standby_names',
+	    20) // '') =~ /^ANY 1 \("failoverd-nobody"\)/ }, 60, 'another list'),
+	    'the list follows the standbys all the same');
 	ok(defined $primary->psql('SELECT pg_drop_replication_slot(slot_name) '
 	    . "FROM pg_replication_slots WHERE slot_name LIKE 'users%'", 20),
 	    'there is room again');
