@@ -199,7 +199,7 @@
 	/* scenario_way_on.c */						\
 	X(way_on_without_majority) X(way_on_without_last_copy)		\
 	X(way_on_past_a_tag) X(way_on_with_fewer_standbys)		\
-	X(awaited_site_is_not_removed)					\
+	X(awaited_site_is_not_removed) X(way_on_without_survivor)	\
 	X(accepted_loss_does_not_grow) X(removed_is_not_forced)		\
 	/* scenario_late.c */						\
 	X(late_coordinator) X(always_late) X(new_name)			\

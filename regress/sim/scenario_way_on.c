@@ -49,6 +49,21 @@ scenario_way_on_without_last_copy(void)
 	expect(state_reign(sim.truth)->lossy, "the loss is on record");
 }
 
+/* Only nodes of the other side are left, on a timeline that this side lacks. */
+void
+scenario_way_on_without_survivor(void)
+{
+	site_world("ewn", DURABILITY_AUTO, false);
+	isolate(N(3), true);
+	run_ms(3000);
+	order_switchover(N(2)->id);
+	until_serves(N(2), 10000);
+	force_on(N(3));
+	operator_lose_disk(N(3), LOSS_OF_DATA);
+	follow_advice();
+	expect(state_reign(sim.truth)->lossy, "the loss is on record");
+}
+
 void
 scenario_way_on_past_a_tag(void)
 {

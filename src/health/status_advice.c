@@ -157,6 +157,37 @@ advise_any_lifting(struct assessment *s, const struct decide_input *input,
 	return false;
 }
 
+#define MAY_GO_ON                                                              \
+	"no node takes over, because none is certain to have every commit. "   \
+	"Bring back the missing nodes and disks. If they are lost, %s can "    \
+	"go on with what it has"
+
+/* After force-quorum, a node of the other side takes over only if it is named. */
+static bool
+advise_naming(struct assessment *s, const struct decide_input *input)
+{
+	const struct report *best = NULL;
+	const char *name;
+
+	for (uint32_t i = 0; i < s->state->member_count; i++) {
+		const uint32_t id = s->state->members[i].id;
+		const struct hearing *hearing = view_of(s->view, id);
+
+		if (hearing != NULL && try_failover(input, id, true) == id &&
+		    (best == NULL ||
+			hearing->report.position.lsn.value >
+			    best->position.lsn.value))
+			best = &hearing->report;
+	}
+	if (best == NULL)
+		return false;
+	name = state_name(best->member_id, s->state);
+	status_warn_run(s, FINDING_takeover_lossy,
+	    FAILOVERCTL("failover %s --accept-data-loss --dry-run", name),
+	    MAY_GO_ON, name);
+	return true;
+}
+
 static void
 name_data_set_aside(struct assessment *s)
 {
@@ -212,18 +243,15 @@ advise_promotion(struct assessment *s)
 		return;
 	name_data_set_aside(s);
 	best = try_failover(&input, 0, true);
-	if (best == 0 && !advise_any_lifting(s, &input, true) &&
-	    status_way_to_restore(s) != NULL)
+	if (best != 0)
+		status_warn(s, FINDING_takeover_lossy, MAY_GO_ON,
+		    state_name(best, s->state));
+	else if (!advise_any_lifting(s, &input, true) &&
+	    !advise_naming(s, &input) && status_way_to_restore(s) != NULL)
 		status_warn_run(s, FINDING_takeover_lossy,
 		    status_way_to_restore(s),
 		    "no node can take over. Bring back the missing nodes and "
 		    "disks. If they are lost, a backup can be restored");
-	else if (best != 0)
-		status_warn(s, FINDING_takeover_lossy,
-		    "no node takes over, because none is certain to have every "
-		    "commit. Bring back the missing nodes and disks. If they "
-		    "are lost, %s can go on with what it has",
-		    state_name(best, s->state));
 }
 
 /* ---- too few synchronous standbys ---- */

@@ -214,7 +214,8 @@ decide_awaits_collations(const struct facts *f, const struct candidate *best,
 	/* A scan that cannot even begin must not keep the cluster without writes. */
 	if (best->named || !hearing->report.more.sorting.is_unchecked ||
 	    monotime_is_never(hearing->running_since) ||
-	    monotime_diff_ms(f->in->now, hearing->running_since) >= SCAN_WAIT_MS ||
+	    monotime_diff_ms(f->in->now, hearing->running_since) >=
+		SCAN_WAIT_MS ||
 	    !liveness_is_reporting(f->state, f->in->view, id, f->in->now) ||
 	    RULE_OFF("collation-awaited"))
 		return false;

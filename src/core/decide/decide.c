@@ -621,6 +621,21 @@ awaits_fetcher(const struct facts *f, const struct candidate *best)
 	    !RULE_OFF("fetcher-awaited");
 }
 
+/* Such a job would never end, and keeps the operator from naming another node. */
+static bool
+end_failover_without_data(const struct facts *f, struct decision *d)
+{
+	const struct hearing *named = view_of(f->in->view, f->named_id);
+
+	return f->accept_loss && named != NULL &&
+	    named->report.pg_state == PG_ABSENT &&
+	    monotime_diff_ms(f->in->now, f->in->phase_since) >=
+	    f->state->settings.promote_timeout_ms &&
+	    decide_job_end(f, d, f->job, JOB_FAILED, "%s cannot take over, "
+	    "because it has no data directory", state_name(f->named_id,
+	    f->state));
+}
+
 static bool
 row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 {
@@ -641,7 +656,7 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 		return false;
 	}
 	if (kind == RULING_REFUSED)
-		return false;
+		return end_failover_without_data(f, d);
 	/*
 	 * Nothing but its lease ends what the old primary acknowledges; of
 	 * those that force-quorum gave up the operator has said that they are
