@@ -57,7 +57,7 @@
 	X(three_keep_two_copies) X(two_go_alone) X(maintenance_is_needed) \
 	X(five_lose_two) X(five_ask_less) X(remote_then_local)		\
 	X(alone_is_not_stopped) X(unheard_is_second_copy)		\
-	X(first_standby_unheard)					\
+	X(first_standby_unheard) X(way_on_with_one_copy)		\
 	/* scenario_sync.c */						\
 	X(set_changes) X(deaf_checkpointer) X(k_rises) X(k_rises_unseen) \
 	X(walsender_keeps_old_list) X(new_list_lags)			\

@@ -2,6 +2,8 @@
  * scenario_durability.c - with the default settings, the number of standbys that
  * a commit waits for follows the size of the cluster.
  */
+#include "lib/json_text.h"
+#include "operator.h"
 #include "scenario.h"
 #include "scenario_site.h"
 
@@ -85,12 +87,14 @@ scenario_two_go_alone(void)
 }
 
 /* A standby in maintenance is the second copy while the other one is away. */
-void
-scenario_maintenance_is_needed(void)
+static void
+maintenance_with(uint32_t point)
 {
 	struct node *worked_on;
 
 	world(3, DURABILITY_AUTO, FAILOVER_WAIT_SEAL);
+	set("sync_standbys", 1 + point);
+	run_ms(1000);
 	worked_on = standby(0);
 	propose(&(struct command){ .type = CMD_MEMBER_MAINTENANCE,
 	    .based_on = sim.truth->version,
@@ -101,6 +105,12 @@ scenario_maintenance_is_needed(void)
 	expect(commits_in_stall() > 0 && is_listed(worked_on),
 	    "it acknowledges for the other one");
 	end_well();
+}
+
+void
+scenario_maintenance_is_needed(void)
+{
+	sweep(2, maintenance_with);
 }
 
 static void
@@ -183,6 +193,25 @@ scenario_alone_is_not_stopped(void)
 	stall(standby(0));
 	stall(standby(1));
 	expect(commits_in_stall() == 0, "and from then on they wait");
+	end_well();
+}
+
+/* The coordinator is lost with the standbys, so the next has never heard them. */
+void
+scenario_way_on_with_one_copy(void)
+{
+	const json_t *answer;
+
+	world_with(5, 2, DURABILITY_AUTO, FAILOVER_WAIT_SEAL);
+	coordinate_from(standby(0));
+	node_crash_host(standby(1));
+	node_crash_host(coordinator());
+	run_ms(5000);
+	expect(!is_serving(), "commits wait");
+	answer = operator_type(primary(), "config set durability=preferred");
+	expect(answer != NULL && json_number_of(answer, "exit") == 0,
+	    "the command that status names is not refused");
+	until(is_serving, 3000, "commits go on");
 	end_well();
 }
 

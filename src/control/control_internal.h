@@ -198,6 +198,8 @@ void	request_propose_or(struct request *r, const struct command *command,
  * is refused, or run again once the level has risen.
  */
 bool	request_awaits_level(struct request *r, uint32_t level);
+/* The same for what must work while a member is down, whose level is not known. */
+bool	request_awaits_urgent_level(struct request *r, uint32_t level);
 /*
  * Answers that the work has begun which data names, such as {"job": 7}; data is
  * taken over.  If the client waits, its own agent follows the work to the end.

@@ -156,15 +156,14 @@ request_propose(struct request *r, const struct command *command,
 		request_propose_or(r, command, then, NULL);
 }
 
-bool
-request_awaits_level(struct request *r, uint32_t level)
+static bool
+awaits_level(struct request *r, uint32_t level, bool is_understood)
 {
 	struct command command;
 
 	if (r->local->state.level >= level)
 		return false;
-	if (!decide_level_is_understood(&r->local->state, &r->coordinator->view,
-		level)) {
+	if (!is_understood) {
 		request_refuse(r,
 		    "Run failoverctl status --verbose to see the state and "
 		    "version of each member.",
@@ -182,6 +181,30 @@ request_awaits_level(struct request *r, uint32_t level)
 	    level);
 	request_propose_or(r, &command, request_run, NULL);
 	return true;
+}
+
+bool
+request_awaits_level(struct request *r, uint32_t level)
+{
+	return awaits_level(r, level,
+	    decide_level_is_understood(&r->local->state, &r->coordinator->view,
+		level));
+}
+
+bool
+request_awaits_urgent_level(struct request *r, uint32_t level)
+{
+	const struct state *state = &r->local->state;
+	bool is_understood = true;
+
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct hearing *hearing = view_of(&r->coordinator->view,
+		    state->members[i].id);
+
+		if (hearing != NULL && hearing->report.level < level)
+			is_understood = false;
+	}
+	return awaits_level(r, level, is_understood);
 }
 
 /* ---- the end of the work ---- */

@@ -19,20 +19,22 @@
 
 /* The last column tells which databases may be new to an agent that has just begun. */
 static const char databases_sql[] =
-    "SELECT oid, datname, age(xmin) <= age(split_part(next_xid, ':', 2)::xid)"
+    "SELECT oid, datname,"
+    "  age(xmin) BETWEEN 0 AND age(split_part(next_xid, ':', 2)::xid)"
     " FROM pg_database, pg_control_checkpoint()"
     " WHERE oid >= 16384 AND datallowconn AND datconnlimit <> -2";
 
 /*
  * Returns each sequence with the statements that log it.  setval() does that, and is
  * not rolled back.  ALTER SEQUENCE changes nothing, but is the way to a lock that
- * keeps nextval() out meanwhile.
+ * keeps nextval() out meanwhile.  Both go by the name, which may have passed to another
+ * sequence.
  */
 static const char sequences_sql[] =
     "SELECT oid, format('BEGIN; SET LOCAL lock_timeout = 10;"
     "  UPDATE pg_event_trigger SET evtenabled = ''D'';"
     "  ALTER SEQUENCE %s SET LOGGED;"
-    "  SELECT setval(%s, pg_sequence_last_value(%2$s))', oid::regclass, oid)"
+    "  SELECT setval(%1$L, pg_sequence_last_value(%1$L))', oid::regclass)"
     " FROM pg_class WHERE relkind = 'S' AND relpersistence = 'p' ORDER BY oid";
 
 /* Returns true if all sequences are done.  Otherwise errmsg has a reason. */

@@ -323,6 +323,15 @@ refusal_json(const struct request *r, const char *errmsg)
 	return NULL;
 }
 
+/* Asking less of the standbys is the way on while some of them are lost. */
+static bool
+awaits_level_of(struct request *r, const struct settings *wanted)
+{
+	return wanted->durability_is_given || wanted->sync_standbys_is_given ?
+	    request_awaits_urgent_level(r, settings_level(wanted)) :
+	    request_awaits_level(r, settings_level(wanted));
+}
+
 void
 control_config_set(struct request *r)
 {
@@ -349,7 +358,7 @@ control_config_set(struct request *r)
 		}
 	if (!sync_site_allows(r, &wanted) || request_awaits_tls(r, &wanted) ||
 	    !request_may_change(r, &(struct change){ .settings = &wanted }) ||
-	    request_awaits_level(r, settings_level(&wanted)))
+	    awaits_level_of(r, &wanted))
 		return;
 	if (wanted.copy_logical_slots &&
 	    !r->local->state.settings.copy_logical_slots)

@@ -243,7 +243,7 @@ control_config_commit(struct request *r)
 		    "the request does not specify a PostgreSQL configuration");
 		return;
 	}
-	if (request_awaits_level(r, LEVEL_CONFIGURATION))
+	if (request_awaits_urgent_level(r, LEVEL_CONFIGURATION))
 		return;
 	/* failoverctl repeats a request that the coordinator did not answer. */
 	if (config_commit_read(r->args).dry_run ||

@@ -32,7 +32,7 @@ stays_listed(const struct state *state)
 {
 	return durability_in_force(state) == DURABILITY_REQUIRED &&
 	    state->sync_settled &&
-	    state->sync.count <= state->settings.sync_standbys;
+	    state->sync.count <= durability_fewest_standbys(state);
 }
 
 /* ---- until it may be stopped ---- */

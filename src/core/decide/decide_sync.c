@@ -233,7 +233,7 @@ choose_enough(const struct facts *f, bool remote, struct sync_list *list)
 	    false, remote, list);
 	if (list->count < state->settings.sync_standbys)
 		choose(f, SYNC_MAX, false, remote, list);
-	if (list->count < state->settings.sync_standbys)
+	if (list->count < durability_fewest_standbys(state))
 		choose(f, SYNC_MAX, true, remote, list);
 }
 

@@ -194,7 +194,7 @@ check_kept(const struct state *state, const struct member *member,
 		    "Name a standby that may become primary, or use --keep "
 		    "none.",
 		    "\"%.64s\" cannot stay behind as the way back", name);
-	if (state->settings.durability == DURABILITY_REQUIRED &&
+	if (durability_in_force(state) == DURABILITY_REQUIRED &&
 	    !upgrade_can_spare(state, member))
 		return verdict_refuse(verdict,
 		    "Add a standby, or use --keep none.",

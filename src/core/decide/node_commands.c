@@ -189,7 +189,10 @@ check_target(const struct decide_input *in, uint32_t target, bool at_once,
 	if (decide_majority_is_leaving(in))
 		return verdict_refuse(verdict, hint, MAJORITY_IS_LEAVING);
 	for (uint32_t i = 0; target == 0 && i < in->state->member_count; i++)
-		if (!node_judge_collation(in, &in->state->members[i], verdict))
+		if (!in->state->members[i].no_failover &&
+		    liveness_is_reporting(in->state, in->view,
+			in->state->members[i].id, in->now) &&
+		    !node_judge_collation(in, &in->state->members[i], verdict))
 			return false;
 	if (target == 0)
 		return verdict_refuse(verdict, hint,
