@@ -1,5 +1,6 @@
 # 730: the disks for the data and for the agent's state are full together, and
-# stay so.  The agents go on, and a standby takes over only if it has room.
+# stay so.  The agents go on, and a standby takes over only if it has room.  With
+# durability = preferred it then commits alone.
 #
 # Group: faults
 # Needs: root e2fsprogs
@@ -15,7 +16,8 @@ use FaultTest;
 
 # Root also fills the blocks that ext4 reserves for it.  Whatever the agent frees
 # is then out of its reach, as if another writer had taken it.
-my $t = FaultTest->new(nodes => 3, volatile => 1, disks => { data => 250, state => 64 })->up;
+my $t = FaultTest->new(nodes => 3, volatile => 1, disks => { data => 250, state => 64 },
+    settings => { durability => 'preferred' })->up;
 my $ledger = $t->ledger({ rate => 5 });
 
 sub fill { for my $node (@_) { $node->fill_disk($_) for qw(state data) } }

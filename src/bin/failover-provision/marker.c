@@ -41,7 +41,7 @@ static const char *const agent_files[] = {
 
 /* Directories of the agent whose files go, and then they. */
 static const char *const agent_dirs[] = { "secrets", "tls", "markers",
-	"reserve" };
+	"reserve", "configuration" };
 
 static int
 write_file(const char *path, const char *text, struct problem *problem)
