@@ -22,8 +22,8 @@ char *rule_list_shared(const char *file, char *errmsg);
 /*
  * Returns the contents of a node's file with the cluster-wide rules replaced by
  * "list".  A block of node-specific rules stays at the top or at the end of the
- * file if it was there; otherwise it goes before the next rule that is still in
- * the list.
+ * file if it was there; otherwise it goes before the rule that followed it.  If
+ * that rule is gone, it goes after the nearest earlier rule that is left.
  */
 char *rule_list_merge(const char *list, const char *file, bool ident,
     char *errmsg);

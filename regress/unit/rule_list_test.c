@@ -12,6 +12,12 @@
 #define B   "local b all peer\n"
 #define C   "local c all peer\n"
 
+#define OWN_REJECT HBA_OWN_BEGIN "\nlocal all x reject\n" HBA_OWN_END "\n"
+#define R	   "local all r reject\n"
+#define NEW_A	   "local a all md5\n"
+#define NEW_B	   "local b all md5\n"
+#define NEW_R	   "local all r,s reject\n"
+
 static char errmsg[ERRMSG_MAX];
 
 static void
@@ -75,7 +81,17 @@ main(void)
 	is_merged(A C, A OWN, A C OWN, "a block stays at the end");
 	is_merged(A C B, A OWN B, A C OWN B, "a block stays before its rule");
 	is_merged(A C, A OWN B C, A OWN C,
-	    "or before the next one that is left");
+	    "or after the previous one, if its rule is gone");
+	is_merged(A NEW_B C, A OWN_REJECT B C, A OWN_REJECT NEW_B C,
+	    "a block stays before its rule when that is edited");
+	is_merged(NEW_A NEW_B, A OWN_REJECT B, OWN_REJECT NEW_A NEW_B,
+	    "it goes to the top if no earlier rule is left");
+	is_merged(A NEW_R NEW_B, A R OWN B, A NEW_R OWN NEW_B,
+	    "a block that admits clients stays behind an edited reject");
+	is_merged(A R NEW_B, R A OWN B, A R OWN NEW_B,
+	    "and behind one that has moved");
+	is_merged(A NEW_R, A OWN R, A OWN NEW_R,
+	    "but before a reject that followed it");
 	is_merged(A, HBA_OWN_BEGIN "\n" B, "refused", "a block needs its end");
 	return done_testing();
 }

@@ -94,6 +94,48 @@ rule_list_find(const struct hba_rules *rules, const struct hba_rule *rule)
 	return NULL;
 }
 
+static bool
+is_reject(const struct hba_rule *rule)
+{
+	return strcmp(rule->method, "reject") == 0;
+}
+
+/*
+ * Returns the line of the new list that follows the nearest of the file's first
+ * "count" rules that is left, or else 1.  A block that admits clients also stays
+ * behind each reject among those rules, or behind the one that has replaced it.
+ */
+static unsigned
+place_after_rules(const struct hba_rules *list, const struct hba_rules *file,
+    size_t count, bool admits)
+{
+	unsigned place = 1, rejects_end = 1, rejects_gone = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct hba_rule *rule = &file->rules[i], *left;
+
+		if (rule->own)
+			continue;
+		if ((left = rule_list_find(list, rule)) == NULL) {
+			rejects_gone += is_reject(rule);
+			continue;
+		}
+		place = left->last_line + 1;
+		if (is_reject(rule) && place > rejects_end)
+			rejects_end = place;
+	}
+	for (size_t i = 0; i < list->count && rejects_gone > 0; i++) {
+		const struct hba_rule *rule = &list->rules[i];
+
+		if (!is_reject(rule) || rule_list_find(file, rule) != NULL)
+			continue;
+		rejects_gone--;
+		if (rule->last_line >= rejects_end)
+			rejects_end = rule->last_line + 1;
+	}
+	return admits && rejects_end > place ? rejects_end : place;
+}
+
 /*
  * Returns the line of the new list before which a block of node-specific rules
  * belongs.  "line" is where the block starts in the node's current file.
@@ -103,23 +145,18 @@ place_of_block(const struct hba_rules *list, const struct hba_rules *file,
     unsigned line)
 {
 	const struct hba_rule *next;
-	bool at_top = true;
+	bool at_top = true, admits = false;
 	size_t i;
 
-	for (i = 0; i < file->count; i++) {
-		if (file->rules[i].own)
-			continue;
-		if (file->rules[i].first_line < line) {
-			at_top = false;
-			continue;
-		}
-		if (at_top)
-			break;
-		next = rule_list_find(list, &file->rules[i]);
-		if (next != NULL)
-			return next->first_line;
-	}
-	return at_top ? 1 : UINT_MAX;
+	for (i = 0; i < file->count && file->rules[i].first_line < line; i++)
+		at_top &= file->rules[i].own;
+	for (; i < file->count && file->rules[i].own; i++)
+		admits |= !is_reject(&file->rules[i]);
+	if (at_top || i == file->count)
+		return at_top ? 1 : UINT_MAX;
+	next = rule_list_find(list, &file->rules[i]);
+	return next != NULL ? next->first_line :
+			      place_after_rules(list, file, i, admits);
 }
 
 static void
