@@ -25,6 +25,7 @@
 /*
  * The comment on the agent's role lists the OIDs of the subscriptions that were
  * changed.  It is replicated with the change, and only a superuser can write it.
+ * pg_upgrade gives a subscription a new OID, so it is then changed once more.
  */
 #define SQL_CHANGED                                                            \
 	"string_to_array(coalesce(shobj_description(to_regrole('" AGENT_ROLE   \
