@@ -15,7 +15,7 @@ struct rule_sharing {
 	/* These describe the last look that has succeeded. */
 	uint64_t situation, version;
 	struct rules_in_effect rules[2];
-	/* This is the stamp of the agent's pg_hba.conf when it was last examined. */
+	/* This is the stamp of the agent's rule files at the last look. */
 	uint64_t own_hba_stamp;
 	monotime_t retry_at, tell_at;
 };

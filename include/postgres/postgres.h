@@ -326,11 +326,6 @@ int	postgres_try_hba(const struct postgres *pg,
 	    const char *const *addresses, unsigned address_count,
 	    unsigned *first_line, char *errmsg);
 int	postgres_keep_hba(const struct postgres *pg, char *errmsg);
-/*
- * Returns true if somebody has edited the file that failoverd writes, and then
- * copies that file to "pg_hba.conf.edited".
- */
-bool	postgres_save_hba_edit(const struct postgres *pg);
 /* The user's file has been checked in another way: the next start uses it. */
 int	postgres_trust_hba(const struct postgres *pg, char *errmsg);
 /* The text of it; user NULL: the gate.  To be freed. */

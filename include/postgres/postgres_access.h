@@ -45,6 +45,17 @@ void postgres_access_each_file(const char *path, unsigned major,
     postgres_access_fn *found, void *arg);
 
 /*
+ * Returns true if somebody has edited the pg_hba.conf or pg_ident.conf that
+ * failoverd writes.  The next write of that file saves the edit.  [worker]
+ */
+bool postgres_access_is_edited(const struct postgres *pg, bool ident);
+/*
+ * Returns true, once, if a write has undone such an edit.  The copy then has the
+ * file's name with the ending ".edited".  [worker]
+ */
+bool postgres_access_take_edit(const struct postgres *pg, bool ident);
+
+/*
  * This comment is written wherever the lines start to come from another file.
  */
 #define ACCESS_FROM "# From line %u of \"%s\":\n"

@@ -48,8 +48,8 @@ my $long_loaded = "now() > pg_conf_load_time() + '2 s'";
 my $long_written = "now() > (pg_stat_file('$ours')).modification + '6 s'";
 my ($good, $good_users) = (slurp($ours), slurp($users));
 
-# The agent would undo an edit that does not match the checksum.
-put($ours, "host all intruder 192.0.2.1/32 trust\n$good" =~ s/^# Checksum.*\n//mr);
+# The agent would undo the edit, unless the file seems to be of an earlier release.
+put($ours, $good =~ s{undone\..*}{lost.\nhost all intruder 192.0.2.1/32 trust}r);
 my $before = $n1->answer('SELECT now() FROM pg_reload_conf()');
 wait_true("pg_conf_load_time() > '$before' AND $long_loaded");
 put($ours, $good);

@@ -86,6 +86,26 @@ subtest 'an edit of the file that SHOW hba_file names' => sub {
 	like(slurp("$path.edited"), qr/^# host postgres shop/m, 'a copy has the edit');
 };
 
+subtest "other edits of the agent's files" => sub {
+	my $undone = sub { scalar(() = events() =~ /undoes an edit/g) };
+
+	for (['hba_file', 'with a reload at once', sub { $_[0] }, 'reload'],
+	    ['hba_file', 'without the checksum', sub { $_[0] =~ s/^# Checksum.*\n//mr }],
+	    ['ident_file', 'of the maps', sub { $_[0] }]) {
+		my ($setting, $name, $change, $reload) = @$_;
+		my $path = $t->answer('n1', "SHOW $setting");
+		my ($written, $before) = (slurp($path), $undone->());
+		my $edited = $change->($written) . "# $name\n";
+
+		spew($path, $edited);
+		$t->succeeds(qw(reload n1)) if $reload;
+		comes_true(sub { $undone->() > $before }, "an edit $name has an event");
+		is(slurp($path), $written, '... is undone');
+		is(-e "$path.edited" && slurp("$path.edited"), $edited, '... and is kept');
+	}
+	is($undone->(), 4, 'each edit has one event');
+};
+
 subtest 'rules that must not spread' => sub {
 	edit('n1', "nonsense\n$shut");
 	$t->wait_finding('pg_hba');

@@ -169,8 +169,8 @@ sub put_hba
 	close $file or die;
 }
 # The agent would at once replace a file that lacks its first line, or that
-# has a wrong checksum.
-put_hba($kept =~ s/^# Checksum.*\n//mr =~
+# is edited and not of an earlier release.
+put_hba($kept =~ s/edits are undone/edits are lost/r =~
     s{\n}{\nhost all,replication failoverd_replication 127.0.0.1/32 trust\n}r);
 sql($n2);
 check_says($n2, 'pg_hba', 'fail', qr/replication role.* without its password/,

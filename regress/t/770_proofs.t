@@ -104,8 +104,8 @@ subtest 'a standby that would not let the others in' => sub {
 	my $rules = slurp($path);
 
 	open my $file, '>', $path or die "$path: $!\n";
-	# The agent would undo a missing first line, or a wrong checksum.
-	$rules =~ s/^# Checksum.*\n//m;
+	# The agent would undo the edit, except in a file of an earlier release.
+	$rules =~ s/edits are undone/edits are lost/;
 	print $file $rules =~ s/\n/\nhost replication all all reject\n/r;
 	close $file or die "$path: $!\n";
 	$n3->answer('SELECT pg_reload_conf()');

@@ -747,7 +747,7 @@ test_hba(void)
 	reset_scratch();
 	fake(&pg, 15);
 	snprintf(golden, sizeof(golden),
-	    "# Written by failoverd; edits are lost.  Your own file is\n"
+	    "# Written by failoverd; edits are undone.  Your own file is\n"
 	    "# \"%s/data/pg_hba.conf\".\n"
 	    "# Checksum by failoverd: 0000000000000000\n\n"
 	    "# The agent of this node.\n"

@@ -5,7 +5,8 @@
  * The primary commits its rules as a new version of the cluster's configuration,
  * with the requests that failoverctl uses.  It does so when they have changed, or
  * when a standby says that it has others.  A standby never undoes an edit on its
- * own, because the primary may have the same edit and be unable to share it.
+ * own, because the primary may have the same edit and be unable to share it.  Only
+ * when it is promoted does configuration_keeper.c return it to the cluster's rules.
  */
 #include "execute/rule_sharing.h"
 
@@ -19,6 +20,7 @@
 #include "execute/execute.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
+#include "postgres/postgres_access.h"
 
 #define RETRY_MS 3000
 /* A tool that edits all nodes in turn gets this long to reach the primary. */
@@ -30,7 +32,8 @@ struct sharing_job {
 	const struct node_asker *asker;
 	struct rules_look look;
 	uint64_t situation;
-	bool own_hba_has_changed, own_hba_is_edited;
+	/* These describe the agent's own pg_hba.conf and pg_ident.conf. */
+	bool own_files_have_changed, own_file_is_edited, has_undone[2];
 	char *text;
 	json_t *id, *holders;
 	unsigned references, votes_missing;
@@ -173,8 +176,12 @@ look_run(void *arg, char *errmsg)
 {
 	struct sharing_job *job = arg;
 
-	job->own_hba_is_edited = job->own_hba_has_changed &&
-	    postgres_save_hba_edit(&job->look.pg);
+	for (int ident = 0; ident < 2; ident++) {
+		job->own_file_is_edited |= job->own_files_have_changed &&
+		    postgres_access_is_edited(&job->look.pg, ident);
+		job->has_undone[ident] =
+		    postgres_access_take_edit(&job->look.pg, ident);
+	}
 	if (rules_in_effect_look(&job->look, errmsg) != 0)
 		return -1;
 	if (job->look.next != NULL &&
@@ -188,28 +195,33 @@ look_run(void *arg, char *errmsg)
  * and be gone after the next failover.
  */
 static void
-undo_edit(struct server *server)
+report_undone(struct server *server, const bool has_undone[2])
 {
+	const bool ident = !has_undone[0], both = !ident && has_undone[1];
 	char text[TEXT_MAX_LEN + 1];
 
 	shorten_format(text, sizeof(text),
-	    "undoes an edit of failoverd's own pg_hba.conf, and keeps it in "
-	    "pg_hba.conf.edited; the file to edit is \"%s\"",
-	    server->pg.user_hba_file);
+	    "undoes an edit of failoverd's own %s, and keeps it in "
+	    "%s.edited%s; "
+	    "the file to edit is \"%s\"",
+	    RULES_FILE(ident), RULES_FILE(ident),
+	    both ? ", and likewise for pg_ident.conf" : "",
+	    ident ? server->pg.ident_file : server->pg.user_hba_file);
 	server_note_cut_short(server, text);
-	execute_reload(server->execute);
 }
 
 static void
 look_done(void *arg, const char *error)
 {
 	struct sharing_job *job = arg;
+	struct server *server = job->sharing->keeper->server;
 
-	if (job->own_hba_is_edited)
-		undo_edit(job->sharing->keeper->server);
+	if (job->has_undone[0] || job->has_undone[1])
+		report_undone(server, job->has_undone);
+	if (job->own_file_is_edited)
+		execute_reload(server->execute);
 	if (job->text != NULL)
-		store_everywhere(job,
-		    &job->sharing->keeper->server->local->state);
+		store_everywhere(job, &server->local->state);
 	else
 		end_job(job, error == NULL);
 	release(job);
@@ -227,7 +239,7 @@ begin_job(struct rule_sharing *sharing, uint64_t situation, bool is_primary)
 	*job = (struct sharing_job){ .sharing = sharing,
 		.asker = sharing->keeper->asker,
 		.situation = situation,
-		.own_hba_has_changed = sharing->own_hba_stamp !=
+		.own_files_have_changed = sharing->own_hba_stamp !=
 		    server->disks.own_hba_stamp,
 		.references = 1,
 		.look = { .pg = server->pg,

@@ -30,6 +30,18 @@
 #define HBA_USER	"\n# From here on: "
 #define HBA_CHECKSUM	"# Checksum by failoverd: "
 #define CHECKSUM_LEN	16
+/* The files of earlier releases begin like this, and have no checksum. */
+#define EARLIER_HEAD	"# Written by failoverd; edits are lost."
+/* The copy of an edited file has this ending until the agent reports it. */
+#define UNREPORTED	".edited.next"
+
+static void
+put_head(struct text_buffer *out, const char *user_file)
+{
+	text_add(out, "# Written by failoverd; edits are undone.  Your own file "
+	    "is\n"
+	    "# \"%s\".\n" HBA_CHECKSUM "%0*d\n\n", user_file, CHECKSUM_LEN, 0);
+}
 
 static int
 put_hba_address(struct text_buffer *out, bool tls, const char *address, char *errmsg)
@@ -115,10 +127,7 @@ postgres_hba_text(const struct postgres *pg, const char *const *addresses,
 	int result = 0;
 	unsigned i;
 
-	text_add(&out, "# Written by failoverd; edits are lost.  Your own file "
-	    "is\n"
-	    "# \"%s\".\n" HBA_CHECKSUM "%0*d\n\n", pg->user_hba_file,
-	    CHECKSUM_LEN, 0);
+	put_head(&out, pg->user_hba_file);
 	put_agent_lines(&out, pg);
 	text_add(&out, "# Only members of the cluster may connect as this "
 	    "role.\n");
@@ -151,38 +160,82 @@ beside(const struct postgres *pg, const char *ending, char path[BESIDE_MAX])
 }
 
 /*
- * Stores in the text's checksum line the checksum of all other bytes.  Returns
- * true if the line had another value.
+ * Computes the checksum of all bytes but its own.  Returns its place in the
+ * text, or NULL if the text has none.
  */
-static bool
-renew_checksum(char *text)
+static char *
+find_checksum(const char *text, char sum[CHECKSUM_LEN + 1])
 {
 	char *at = text != NULL ? strstr(text, HBA_CHECKSUM) : NULL;
-	char sum[CHECKSUM_LEN + 1];
-	bool differs;
 
 	if (at == NULL || strlen(at += strlen(HBA_CHECKSUM)) < CHECKSUM_LEN)
-		return false;
-	snprintf(sum, sizeof(sum), "%0*" PRIx64, CHECKSUM_LEN, fnv_add_text(
+		return NULL;
+	snprintf(sum, CHECKSUM_LEN + 1, "%0*" PRIx64, CHECKSUM_LEN, fnv_add_text(
 	    fnv_add(FNV_BEGIN, text, (size_t)(at - text)), at + CHECKSUM_LEN));
-	differs = memcmp(at, sum, CHECKSUM_LEN) != 0;
-	memcpy(at, sum, CHECKSUM_LEN);
-	return differs;
+	return at;
+}
+
+static void
+renew_checksum(char *text)
+{
+	char sum[CHECKSUM_LEN + 1], *at = find_checksum(text, sum);
+
+	if (at != NULL)
+		memcpy(at, sum, CHECKSUM_LEN);
+}
+
+static bool
+is_edited(const char *text)
+{
+	char sum[CHECKSUM_LEN + 1];
+	const char *at = find_checksum(text, sum);
+
+	return text != NULL && !text_starts(text, EARLIER_HEAD) &&
+	    (at == NULL || memcmp(at, sum, CHECKSUM_LEN) != 0);
+}
+
+static const char *
+own_path(const struct postgres *pg, bool ident, char path[PATH_BUFFER_SIZE])
+{
+	if (!ident)
+		return pg->hba_file;
+	path_format(path, "%s/pg_ident.conf", pg->state_dir);
+	return path;
 }
 
 bool
-postgres_save_hba_edit(const struct postgres *pg)
+postgres_access_is_edited(const struct postgres *pg, bool ident)
 {
-	char path[BESIDE_MAX], errmsg[ERRMSG_MAX], *text = NULL;
-	bool is_edited;
+	char path[PATH_BUFFER_SIZE], errmsg[ERRMSG_MAX], *text = NULL;
+	bool result;
 
-	(void)file_load(pg->hba_file, &text, errmsg);
-	is_edited = renew_checksum(text);
-	if (is_edited)
-		(void)file_replace(beside(pg, "edited", path), text, 0600,
+	(void)file_load(own_path(pg, ident, path), &text, errmsg);
+	result = is_edited(text);
+	free(text);
+	return result;
+}
+
+bool
+postgres_access_take_edit(const struct postgres *pg, bool ident)
+{
+	char buffer[PATH_BUFFER_SIZE], errmsg[ERRMSG_MAX];
+	const char *path = own_path(pg, ident, buffer);
+
+	return file_rename_unsynced(PATH_FORMAT("%s" UNREPORTED, path),
+	    PATH_FORMAT("%s.edited", path), errmsg) == 0;
+}
+
+/* An empty file needs no copy, and may be the result of a crash. */
+static void
+save_edit(const char *path)
+{
+	char errmsg[ERRMSG_MAX], *text = NULL;
+
+	(void)file_load(path, &text, errmsg);
+	if (is_edited(text) && text[0] != '\0')
+		(void)file_replace(PATH_FORMAT("%s" UNREPORTED, path), text, 0600,
 		    errmsg);
 	free(text);
-	return is_edited;
 }
 
 static int
@@ -200,7 +253,8 @@ write_with(const struct postgres *pg, const char *const *addresses,
 	*first_line = 3;
 	while (at != NULL && at > text)
 		*first_line += *--at == '\n';
-	(void)renew_checksum(text);
+	renew_checksum(text);
+	save_edit(pg->hba_file);
 	result = file_replace(pg->hba_file, text, 0600, errmsg);
 	free(text);
 	return result;
@@ -284,6 +338,7 @@ renew_agent_lines(void *arg, const char *text, struct text_buffer *out)
 	const struct postgres **pg = arg;
 	const char *at = text != NULL ? strstr(text, HBA_AGENT) : NULL;
 	const char *end = at != NULL ? strstr(at, "\n\n") : NULL;
+	const bool was_edited = is_edited(text);
 
 	if (end != NULL) {
 		text_add(out, "%.*s", (int)(at - text), text);
@@ -291,7 +346,9 @@ renew_agent_lines(void *arg, const char *text, struct text_buffer *out)
 		text = end + 2;
 	}
 	text_add(out, "%s", text != NULL ? text : "");
-	(void)renew_checksum(out->text);
+	/* A new checksum would hide the edit. */
+	if (!was_edited)
+		renew_checksum(out->text);
 	return 0;
 }
 
@@ -336,21 +393,20 @@ postgres_write_ident(const struct postgres *pg, char *errmsg)
 		    "name", (long)geteuid());
 	if (postgres_access_read(pg->ident_file, pg->major, &user, errmsg) < 0)
 		return -1;
-	text_add(&out, "# Written by failoverd; edits are lost.  Your own file "
-	    "is\n"
-	    "# \"%s\".\n\n"
-	    "%s  \"%s\"  \"%s\"\n\n", pg->ident_file,
-	    AGENT_ROLE, self, AGENT_ROLE);
+	put_head(&out, pg->ident_file);
+	text_add(&out, "%s  \"%s\"  \"%s\"\n\n", AGENT_ROLE, self, AGENT_ROLE);
 	result = put_maps(&out, user != NULL ? user : "", errmsg);
 	free(user);
-	if ((text = text_finish(&out, NULL)) == NULL || result != 0)
+	text = text_finish(&out, NULL);
+	renew_checksum(text);
+	if (text == NULL || result != 0)
 		result = fail(errmsg, "out of memory");
-	else if (file_has_text(path, text))
-		result = 0;
-	else
+	else if (!file_has_text(path, text)) {
+		save_edit(path);
 		result = file_replace_unsynced(path, text, 0600, errmsg) == 0 ?
 		    1 :
 		    -1;
+	}
 	free(text);
 	return result;
 }

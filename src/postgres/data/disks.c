@@ -114,7 +114,8 @@ disks_measure(const struct postgres *pg, bool has_data,
 	measure(state_dir, &look->places[SPACE_STATE]);
 	if (!has_data)
 		return;
-	look->own_hba_stamp = stamp_of(pg->hba_file);
+	look->own_hba_stamp = stamp_of(pg->hba_file) ^
+	    (stamp_of(PATH_JOIN(state_dir, "pg_ident.conf")) << 1);
 	look->at = SPACE_DATA;
 	/* The one names maps of the other. */
 	look->hba_stamp = stamp_of(pg->user_hba_file) ^
