@@ -217,11 +217,14 @@ replace_rules(struct installer *in, struct rule_file *file, const json_t *list,
 	    strstr(file->text, RULE_LIST_HEAD) != NULL) {
 		if (differs)
 			return 0;
-	} else if (has_text && differs &&
-	    (was_edited(file, list, done) || file->drops_includes))
-		result = replace_with_copy(in, file);
-	else if (differs || primary == NULL)
-		result = rule_file_replace(file, in->errmsg);
+	} else if (differs || primary == NULL) {
+		const bool needs_copy = file->drops_includes ||
+		    (differs && was_edited(file, list, done));
+
+		result = has_text && needs_copy ?
+		    replace_with_copy(in, file) :
+		    rule_file_replace(file, in->errmsg);
+	}
 	if (result != 0)
 		return -1;
 	in->install->changed = true;

@@ -73,6 +73,18 @@ merge(struct rule_file *file, const json_t *list, bool check, char *errmsg)
 	    examine(file, file->next, check, file->next_digest, errmsg);
 }
 
+/* "digest" is that of the text with its references to other files expanded. */
+static bool
+has_references(const struct rule_file *file, const char *text,
+    const char *digest)
+{
+	char typed[CONFIGURATION_HEX_SIZE], errmsg[ERRMSG_MAX];
+
+	return text != NULL &&
+	    rule_list_digest(text, file->ident, typed, errmsg) == 0 &&
+	    strcmp(typed, digest) != 0;
+}
+
 int
 rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg)
 {
@@ -90,7 +102,12 @@ rule_file_prepare(struct rule_file *file, const json_t *list, char *errmsg)
 		else
 			file->drops_includes = true;
 	}
-	return merge(file, list, true, errmsg);
+	if (merge(file, list, true, errmsg) != 0)
+		return -1;
+	if (has_references(file, file->text, file->digest) &&
+	    !has_references(file, file->next, file->next_digest))
+		file->drops_includes = true;
+	return 0;
 }
 
 int

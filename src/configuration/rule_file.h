@@ -23,7 +23,7 @@ struct rule_file {
 	/* new contents, with the cluster-wide rules merged in */
 	char *next;
 	char next_digest[CONFIGURATION_HEX_SIZE];
-	/* The new contents have the lines of the primary's included files. */
+	/* The new contents lack this node's or the primary's references to files. */
 	bool drops_includes;
 	json_t *values, *objections; /* for trial_start_rules() */
 };
