@@ -23,6 +23,8 @@ struct configuration_install {
 	const char *node;
 	uint32_t member_id;
 	bool starting; /* PostgreSQL is about to be started */
+	/* The node has just become the primary, so edits of its rules are undone. */
+	bool promoted;
 	/* Results of configuration_install(). */
 	bool was_skipped; /* PostgreSQL was not running. */
 	bool changed;	  /* PostgreSQL must reload its configuration */

@@ -27,6 +27,10 @@ struct configuration_keeper {
 	bool recheck;
 	/* The last installation came before the postmaster had its PID file. */
 	bool was_skipped;
+	/* Another node has been the primary since the rules were last checked. */
+	bool was_standby;
+	/* The primary's agent is of a release that does not share its rules. */
+	bool list_may_be_stale;
 	bool is_sharing; /* This primary may be committing its rules. */
 	/* It has committed them in this version, which it has yet to apply. */
 	uint64_t shared_version;

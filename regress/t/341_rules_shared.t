@@ -21,6 +21,7 @@ my $shut = "host all shop 127.0.0.1/32 reject\n$open";
 
 sub edit { return spew($t->path($_[0], $_[2] // 'pg_hba.conf'), $_[1]) }
 sub events { return join '', $t->ctl('events') }
+sub replacements { return scalar(() = events() =~ /n1:? has replaced its rules/g) }
 sub shares { return scalar(() = events() =~ /now\s+apply\s+to\s+all/g) }
 
 sub copies
@@ -134,6 +135,21 @@ subtest 'included files' => sub {
 	$t->succeeds(qw(reload n1));
 	all_say('refused', 'a change of the included file reaches all nodes');
 	like(copies('n2'), qr/\@users/, 'a copy has the reference');
+
+	$t->succeeds(qw(switchover n3 --yes));
+	edit('n3', "local flat all peer\n" . $t->file('n3', 'pg_hba.conf'));
+	comes_true(sub { $t->file('n1', 'pg_hba.conf') =~ /^local flat/m },
+	    'a primary without the reference shares its rules');
+	like(copies('n1'), qr/\@users/, 'a copy has the reference that this drops');
+};
+
+subtest 'a standby that is promoted with an edit' => sub {
+	$t->wait_healthy or BAIL_OUT('not healthy');
+	edit('n1', "local promoted all peer\n$open");
+	$t->succeeds(qw(switchover n1 --yes));
+	comes_true(sub { copies('n1') =~ /^local promoted/m }, 'a copy has the edit');
+	all_say('refused', "the former primary's rules stay in effect");
+	comes_true(sub { replacements() == 2 }, 'an event says so');
 };
 
 subtest 'a long file' => sub {
@@ -164,7 +180,7 @@ subtest 'a failover' => sub {
 	$t->wait_healthy(120) or BAIL_OUT('not healthy');
 	is($t->sees('work_mem'), '4MB 4MB 4MB', 'the former primary gets them');
 	like(copies('n1'), qr/^host old/m, '... keeps a copy of its own');
-	comes_true(sub { events() =~ /n1:? has replaced its rules/ }, '... and says so');
+	comes_true(sub { replacements() == 3 }, '... and says so');
 	is(shares(), $before + 2, 'no node has shared older rules');
 };
 

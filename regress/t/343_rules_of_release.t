@@ -49,4 +49,12 @@ is_deeply([ glob $t->dir . '/n?/data/*.replaced-*' ], [], 'no edit was undone');
 spew($t->path('n1', 'pg_hba.conf'), $hba);
 all_say('refused', 'the next edit reaches the new and the old standby');
 
+$t->succeeds(qw(switchover n3 --yes));
+$t->wait_healthy or die "not healthy\n";
+spew($t->path($_, 'pg_hba.conf'), RULE . "\n$hba") for qw(n1 n2 n3);
+all_say('4MB', 'all nodes are edited under an old primary');
+$t->succeeds(qw(switchover n2 --yes));
+$t->succeeds(qw(config unset temp_buffers));
+all_say('4MB', 'its successor does not return to the stale list');
+
 done_testing();

@@ -4,8 +4,8 @@
  *
  * The two files written for `config set` belong to failoverd and always match
  * the document.  The user's files are changed only once per version, so that a
- * later edit or ALTER SYSTEM is not undone here.  The file "installed" records
- * which changes have been made.
+ * later edit or ALTER SYSTEM is not undone here, except for the rules of a standby
+ * that is promoted.  The file "installed" records which changes have been made.
  */
 #include "configuration/configuration_node.h"
 
@@ -204,7 +204,8 @@ replace_rules(struct installer *in, struct rule_file *file, const json_t *list,
 	int result = 0;
 
 	/* The node that the rules came from may have been edited again. */
-	if (json_number_of(primary, "member") == in->install->member_id) {
+	if (!in->install->promoted &&
+	    json_number_of(primary, "member") == in->install->member_id) {
 		shorten_copy(file->next_digest, sizeof(file->next_digest),
 		    json_text(primary, "digest"));
 		return 0;
@@ -213,7 +214,7 @@ replace_rules(struct installer *in, struct rule_file *file, const json_t *list,
 		return -1;
 	differs = strcmp(file->digest, file->next_digest) != 0;
 	/* A new node has copied its file, which may be newer than the list. */
-	if (has_text && joined_after(in, list) &&
+	if (has_text && !in->install->promoted && joined_after(in, list) &&
 	    strstr(file->text, RULE_LIST_HEAD) != NULL) {
 		if (differs)
 			return 0;
@@ -238,12 +239,19 @@ install_rules(struct installer *in, bool ident)
 {
 	const json_t *list = json_object_get(in->document, RULES_FILE(ident));
 	const json_t *done = json_object_get(in->record, RULES_FILE(ident));
+	const bool is_new = json_number_of(list, "version") >
+	    json_number_of(done, "version");
 	struct rule_file file;
 	int result;
 
-	if (json_number_of(list, "version") <= json_number_of(done, "version"))
+	if (!is_new && (list == NULL || !in->install->promoted))
 		return 0;
 	result = rule_file_read(&file, in->pg, ident, in->errmsg);
+	if (result == 0 && !is_new &&
+	    strcmp(file.digest, json_text(done, "digest")) == 0) {
+		rule_file_close(&file);
+		return 0;
+	}
 	if (result == 0)
 		result = replace_rules(in, &file, list, done);
 	if (result == 0)

@@ -192,6 +192,8 @@ install_done(void *arg, const char *error)
 	if (job->result != 0)
 		keeper->installed.version = 0;
 	keeper->was_skipped = job->install.was_skipped;
+	if (job->install.promoted && job->result == 0 && !keeper->was_skipped)
+		keeper->was_standby = false;
 	finish(job, error);
 	if (keeper->was_skipped)
 		keeper->failed_at = keeper->failing_since =
@@ -207,13 +209,24 @@ lacks_text(const struct configuration_keeper *keeper)
 	    &keeper->server->local->state.configuration);
 }
 
+/* What was edited on a standby must not replace the former primary's rules. */
+static bool
+is_promoted(const struct configuration_keeper *keeper)
+{
+	const struct local *local = keeper->server->local;
+	const struct reign *reign = state_reign(&local->state);
+
+	return keeper->was_standby && reign != NULL &&
+	    reign->primary_id == local_self(local);
+}
+
 static bool
 lacks_files(const struct configuration_keeper *keeper)
 {
 	const struct server *server = keeper->server;
 
 	return keeper->stored.version != 0 && guarded_is_running(server) &&
-	    (keeper->recheck ||
+	    (keeper->recheck || is_promoted(keeper) ||
 		(keeper->was_skipped && server->was_answering) ||
 		keeper->postmaster != server_postmaster(server) ||
 		!configuration_id_equals(&keeper->installed, &keeper->stored));
@@ -238,7 +251,8 @@ begin_job(struct configuration_keeper *keeper)
 	memcpy(job->node, local->conf.node, sizeof(job->node));
 	job->install = (struct configuration_install){ .node = job->node,
 		.id = local->state.configuration,
-		.member_id = local_self(local) };
+		.member_id = local_self(local),
+		.promoted = is_promoted(keeper) };
 	if (lacks_text(keeper)) {
 		queue(job, WORKERS_STATE, store_run, store_done);
 		return;
@@ -268,6 +282,24 @@ retry_ms(const struct configuration_keeper *keeper)
 	return ms < RETRY_MAX_MS ? ms : RETRY_MAX_MS;
 }
 
+static void
+note_role(struct configuration_keeper *keeper)
+{
+	const struct local *local = keeper->server->local;
+	const struct reign *reign = state_reign(&local->state);
+
+	if (reign == NULL || !knows_agreed_state(local))
+		return;
+	if (reign->primary_id != local_self(local))
+		keeper->was_standby = !keeper->list_may_be_stale;
+	else {
+		keeper->list_may_be_stale = false;
+		/* Without a configuration, there are no rules to return to. */
+		if (local->state.configuration.version == 0)
+			keeper->was_standby = false;
+	}
+}
+
 void
 configuration_keeper_turn(struct configuration_keeper *keeper)
 {
@@ -280,6 +312,7 @@ configuration_keeper_turn(struct configuration_keeper *keeper)
 	if (local->state.level < LEVEL_CONFIGURATION || local->removed ||
 	    state_member(&local->state, local_self(local)) == NULL)
 		return;
+	note_role(keeper);
 	server->configuration.awaited = !knows_agreed_state(local) ||
 	    lacks_text(keeper);
 	if (!keeper->busy && knows_agreed_state(local) &&

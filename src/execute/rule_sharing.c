@@ -256,6 +256,24 @@ begin_job(struct rule_sharing *sharing, uint64_t situation, bool is_primary)
 	    look_done, job, 0);
 }
 
+static void
+primary_answered(void *arg, json_t *line)
+{
+	struct configuration_keeper *keeper = arg;
+
+	if (line != NULL)
+		keeper->list_may_be_stale = !is_success(line);
+}
+
+/* A request without digests only shows whether the primary shares its rules. */
+static void
+probe_primary(struct rule_sharing *sharing, const char *primary)
+{
+	node_ask(sharing->keeper->asker, primary, "config-rules",
+	    MESSAGE_JSON_OF(config_rules, .hba = "", .ident = ""),
+	    primary_answered, sharing->keeper);
+}
+
 /* A standby that has the installed rules is silent, so a change never repeats. */
 static void
 tell_primary(struct rule_sharing *sharing, const char *primary)
@@ -271,7 +289,8 @@ tell_primary(struct rule_sharing *sharing, const char *primary)
 	    TELL_MS);
 	if (message.hba[0] != '\0' || message.ident[0] != '\0')
 		node_ask(sharing->keeper->asker, primary, "config-rules",
-		    config_rules_json(&message), NULL, NULL);
+		    config_rules_json(&message), primary_answered,
+		    sharing->keeper);
 }
 
 void
@@ -326,6 +345,9 @@ rule_sharing_turn(struct rule_sharing *sharing)
 	/* None of these numbers ever goes down. */
 	situation = reign->epoch + local->state.configuration.version +
 	    local->state.next_member_id + server->rule_loads;
+	if (!is_primary && situation != sharing->situation &&
+	    local->state.configuration.version != 0)
+		probe_primary(sharing, reign->name);
 	if (situation != sharing->situation ||
 	    sharing->own_hba_stamp != server->disks.own_hba_stamp)
 		begin_job(sharing, situation, is_primary);
