@@ -35,13 +35,15 @@ sub sockets
 }
 
 # Opens that many silent connections, and waits until the gateway has kept that many.
+# It may reset one before connect() has returned.
 sub crowd
 {
 	my ($host, $port, $count, $kept) = @_;
 	my $name = 'crowd' . ++$crowds;
 
 	$t->spawn($name, on($host), $^X, '-MIO::Socket::INET', '-e', q{
-	    my @all = map { IO::Socket::INET->new($ARGV[0]) or die "$@\n" } 1 .. $ARGV[1];
+	    my @all = map { IO::Socket::INET->new($ARGV[0]) or
+	        $!{ECONNRESET} or die "$@\n" } 1 .. $ARGV[1];
 	    syswrite STDOUT, "open\n"; sleep}, "10.77.0.254:$port", $count);
 	ok($t->wait_until(sub {
 		return ($t->log_of($name) // '') =~ /open/ &&
