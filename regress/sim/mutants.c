@@ -330,6 +330,8 @@ static const struct {
 	    "five_lose_two" },
 	{ "unheard-acknowledges", "a standby without its agent is a copy too",
 	    "unheard_is_second_copy" },
+	{ "unheard-has-all", "... but only if its stream is known to work",
+	    "unheard_is_cut_off" },
 	{ "cover-incarnation", "a cover names an incarnation, not a node",
 	    "cloned_again" },
 	{ "promotion-proves-cover", "what was promoted upon proves the cover",

@@ -58,6 +58,7 @@
 	X(five_lose_two) X(five_ask_less) X(remote_then_local)		\
 	X(alone_is_not_stopped) X(unheard_is_second_copy)		\
 	X(first_standby_unheard) X(way_on_with_one_copy)		\
+	X(unheard_is_cut_off)						\
 	/* scenario_sync.c */						\
 	X(set_changes) X(deaf_checkpointer) X(k_rises) X(k_rises_unseen) \
 	X(walsender_keeps_old_list) X(new_list_lags)			\
@@ -247,6 +248,7 @@
 	X(remedy_not_its_fault) X(remedy_for_shutdown)			\
 	X(remedy_for_commits) X(remedy_takes_turns)			\
 	/* scenario_pair.c */						\
+	X(stop_meets_cut_port)						\
 	X(stop_meets_job) X(repair_beside_job) X(candidate_loses_agent)	\
 	X(hangs_in_transition) X(restore_meets_stop)			\
 	X(upgrade_meets_others) X(unreachable_is_failed_over)		\

@@ -232,6 +232,27 @@ scenario_unheard_is_second_copy(void)
 	end_well();
 }
 
+/* The primary's port is cut, and its walsenders do not notice. */
+void
+scenario_unheard_is_cut_off(void)
+{
+	struct node *old, *unheard;
+
+	world(5, DURABILITY_AUTO, FAILOVER_WAIT_SEAL);
+	old = primary();
+	unheard = spare_standby();
+	node_kill_agent(unheard);
+	run_ms(2000);
+	old->port_cut = true;
+	for (int i = 0; i < 200; i++) {
+		run_ms(100);
+		expect(!is_listed(unheard), "it is not listed");
+	}
+	expect(primary() != old && is_serving(), "a failover");
+	old->port_cut = false;
+	end_well();
+}
+
 /* The coordinator does not reach the standby that the new primary needs. */
 void
 scenario_first_standby_unheard(void)

@@ -105,6 +105,13 @@ scenario_stop_meets_hung_standby(void)
 	    DURABILITY_PREFERRED);
 }
 
+/* The standbys leave the list one by one, which must not weaken the cover. */
+void
+scenario_stop_meets_cut_port(void)
+{
+	expect_clean("five/stop-primary/primary-port-cut");
+}
+
 void
 scenario_restart_meets_hung_standby(void)
 {

@@ -238,6 +238,28 @@ choose_enough(const struct facts *f, bool remote, struct sync_list *list)
 }
 
 /*
+ * A walsender outlasts its connection, and a standby that is listed in vain would
+ * be missed by the next failover.  So one joins only if it has all WAL.
+ */
+static bool
+streams_unheard(const struct facts *f, const struct member *member)
+{
+	const struct hearing *hearing = view_of(f->in->view, member->id);
+	const struct walsender *sender = f->primary == NULL ? NULL :
+	    report_stream_to(&f->primary->report, member->id,
+	    member->incarnation);
+
+	if (sender == NULL || (hearing != NULL && (hearing->report.leaving ||
+	    monotime_diff_ms(f->in->now, hearing->at) <=
+	    f->state->settings.sync_leave_ms)))
+		return false;
+	if (sync_list_has(&f->state->sync, member->id, member->incarnation))
+		return hearing == NULL || !lasts(f, hearing->stalled_since);
+	return sender->flush.value >= f->primary->report.flush_lsn.value ||
+	    RULE_OFF("unheard-has-all");
+}
+
+/*
  * A standby whose agent is not heard cannot be sealed, but it is a second copy.
  * So it acknowledges where commits would otherwise wait.
  */
@@ -249,23 +271,31 @@ add_unheard(const struct facts *f, struct sync_list *list)
 	for (uint32_t i = 0; i < state->member_count && list->count < SYNC_MAX;
 	     i++) {
 		const struct member *member = &state->members[i];
-		const struct hearing *hearing = view_of(f->in->view, member->id);
 
 		if (member->phase != MEMBER_READY || member->leaving ||
-		    !decide_may_acknowledge(member) || f->primary == NULL ||
-		    report_stream_to(&f->primary->report, member->id,
-			member->incarnation) == NULL ||
+		    !decide_may_acknowledge(member) ||
+		    !streams_unheard(f, member) ||
 		    sync_list_names(list, member->id) ||
-		    (hearing != NULL && (lasts(f, hearing->stalled_since) ||
-			monotime_diff_ms(f->in->now, hearing->at) <=
-			    state->settings.sync_leave_ms)) ||
 		    (state->settings.durability == DURABILITY_REQUIRED &&
-			!sites_prefer_to_list(state, member)) ||
+		    !sites_prefer_to_list(state, member)) ||
 		    RULE_OFF("unheard-acknowledges"))
 			continue;
 		list->names[list->count].member_id = member->id;
 		list->names[list->count++].incarnation = member->incarnation;
 	}
+}
+
+static bool
+has_working_standby(const struct facts *f, const struct sync_list *list)
+{
+	for (uint8_t i = 0; i < list->count; i++) {
+		const struct hearing *hearing = view_of(f->in->view,
+		    list->names[i].member_id);
+
+		if (hearing == NULL || monotime_is_never(hearing->stalled_since))
+			return true;
+	}
+	return false;
 }
 
 void
@@ -286,6 +316,9 @@ decide_wanted_list(const struct facts *f, struct sync_list *list)
 	list->k = durability_standbys_awaited(state, list->count);
 	if (list->count < k && !durability_lets_primary_go_alone(state))
 		add_unheard(f, list);
+	/* A smaller k would weaken the cover, and let no commit through. */
+	if (list->k < state->sync.k && !has_working_standby(f, list))
+		list->k = durability_standbys_awaited(state, state->sync.k);
 	if (list->count < k && durability_lets_primary_go_alone(state)) {
 		memset(list, 0, sizeof(*list));
 		if (state->sync.k >= k && reach_is_in_doubt(state,
