@@ -70,6 +70,11 @@ for my $port (5432 .. 5434) {
 	    for 5432 .. 5434;
 	like(sockets('sw', "sport = :$port and dst 10.77.0.2"), qr/keepalive,(?:\d+sec|1min,)/,
 	    '... keepalives are due within a minute');
+	# A connection of the checks above would take one of the two places.
+	$t->wait_until(sub {
+		return ($t->run({}, on('sw'), qw(ss -Htn state established state close-wait),
+		    'dst 10.77.0.3'))[1] eq '';
+	}, 30, 'the end of the connections from n3');
 	$t->end($_) for @names, crowd('n3', $port, 40, 2);
 }
 my $name = crowd('n4', 8432, 100, 50);
