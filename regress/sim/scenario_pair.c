@@ -87,6 +87,8 @@ void
 scenario_failover_meets_upgrade(void)
 {
 	expect_clean("three/primary-port-cut/upgrade");
+	expect_clean_with("three/primary-port-cut/upgrade",
+	    DURABILITY_PREFERRED);
 }
 
 void

@@ -253,7 +253,7 @@ my $status = $t->wait_status(sub {
 }, 60, 'three voters, healthy');
 ok($status, 'three voters');
 is($status->{quorum}{needed}, 2, 'two make a majority');
-is($status->{durability}, 'preferred', 'commits wait for a standby');
+is($status->{durability}, 'required', 'commits wait for a standby');
 is($status->{primary}, 'n1', 'n1 is still the primary');
 
 # --- Secrets --------------------------------------------------------------

@@ -175,14 +175,21 @@ is_not_remote(const struct facts *f, const struct member *member)
 	    is_away(f, member, false));
 }
 
+enum need {
+	NEED_NONE,
+	NEED_RESERVE,	/* A given sync_standbys is not reached otherwise. */
+	NEED_ANY	/* Commits would wait, or have no standby. */
+};
+
 /*
  * Which of those that belong there.  Whoever is in the list stays, whoever is
  * in the cover costs no room in it, and at most `room` others come.
  */
 static void
-choose(const struct facts *f, uint32_t room, bool needed, bool remote,
+choose(const struct facts *f, uint32_t room, enum need need, bool remote,
     struct sync_list *list)
 {
+	const bool needed = need != NEED_NONE;
 	const struct state *state = f->state;
 	const struct cover *cover = &state->covers[state->cover_count - 1];
 	bool taken[MEMBERS_MAX] = { false };
@@ -195,7 +202,7 @@ choose(const struct facts *f, uint32_t room, bool needed, bool remote,
 
 			if (taken[i] || count == SYNC_MAX ||
 			    !belongs(f, member, needed) ||
-			    is_away(f, member, needed) ||
+			    is_away(f, member, need == NEED_ANY) ||
 			    (remote && is_not_remote(f, member)) ||
 			    (pass == 0 &&
 				!sync_list_has(&state->sync, member->id,
@@ -230,11 +237,14 @@ choose_enough(const struct facts *f, bool remote, struct sync_list *list)
 	const struct state *state = f->state;
 
 	choose(f, SYNC_MAX - state->covers[state->cover_count - 1].count,
-	    false, remote, list);
+	    NEED_NONE, remote, list);
 	if (list->count < state->settings.sync_standbys)
-		choose(f, SYNC_MAX, false, remote, list);
+		choose(f, SYNC_MAX, NEED_NONE, remote, list);
+	if (list->count < state->settings.sync_standbys &&
+	    state->settings.sync_standbys > durability_fewest_standbys(state))
+		choose(f, SYNC_MAX, NEED_RESERVE, remote, list);
 	if (list->count < durability_fewest_standbys(state))
-		choose(f, SYNC_MAX, true, remote, list);
+		choose(f, SYNC_MAX, NEED_ANY, remote, list);
 }
 
 /*
