@@ -332,6 +332,8 @@ static const struct {
 	    "unheard_is_second_copy" },
 	{ "unheard-has-all", "... but only if its stream is known to work",
 	    "unheard_is_cut_off" },
+	{ "failing-list-keeps-k", "standbys that all fail do not lower k",
+	    "stop_meets_cut_port" },
 	{ "cover-incarnation", "a cover names an incarnation, not a node",
 	    "cloned_again" },
 	{ "promotion-proves-cover", "what was promoted upon proves the cover",

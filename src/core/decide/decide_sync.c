@@ -327,7 +327,8 @@ decide_wanted_list(const struct facts *f, struct sync_list *list)
 	if (list->count < k && !durability_lets_primary_go_alone(state))
 		add_unheard(f, list);
 	/* A smaller k would weaken the cover, and let no commit through. */
-	if (list->k < state->sync.k && !has_working_standby(f, list))
+	if (list->k < state->sync.k && !has_working_standby(f, list) &&
+	    !RULE_OFF("failing-list-keeps-k"))
 		list->k = durability_standbys_awaited(state, state->sync.k);
 	if (list->count < k && durability_lets_primary_go_alone(state)) {
 		memset(list, 0, sizeof(*list));
