@@ -18,6 +18,7 @@ struct certificate_order {
 	char ca[SECTION_VALUE_MAX + 1]; /* "" = issue none */
 	char node[NAME_MAX_LEN + 1], names[SETTING_LINE_MAX + 1];
 	char virtual_ip[46]; /* "" = keep the one that the certificate has */
+	bool overrides_off;  /* even if a configuration file turns ssl off */
 };
 
 bool issued_certificate_is_due(const struct postgres *pg,

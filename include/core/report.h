@@ -513,6 +513,12 @@ struct report_sorting {
 	bool is_unchecked;	/* A new postmaster's are being read. */
 };
 
+/* What the node's PostgreSQL offers to other members; see replication_tls.h. */
+struct report_tls {
+	uint8_t mode;		/* enum sslmode */
+	bool is_unknown;	/* It is down, or its certificate is changing. */
+};
+
 enum turn_wish_kind {
 	WISH_NONE,
 	WISH_WINDOW,		/* a turn in the maintenance window */
@@ -574,7 +580,8 @@ struct report_window {
 	X(29, remedy)							\
 	X(30, integrity)						\
 	X(32, window)							\
-	X(33, sorting)
+	X(33, sorting)							\
+	X(34, tls)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

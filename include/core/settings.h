@@ -26,6 +26,13 @@
 	"Standbys run with hot_standby_feedback = on, and are restarted one "  \
 	"at a time when a logical slot is new to them."
 
+/* "auto" is on, but unlike "on" it overrides no value of PostgreSQL's. */
+enum setting_switch {
+	SWITCH_OFF,
+	SWITCH_ON,
+	SWITCH_AUTO
+};
+
 /* These say how a setting is stored that has no place in a format level. */
 enum {
 	/* An agent that does not know the setting only passes it on. */
@@ -105,8 +112,9 @@ enum {
 	X(TEXT, clone_command, "clone_command", 1, PROGRAM,                    \
 	    "fills the data directory of a new standby from a backup")         \
 	X(OTHER, tls.mode, SETTING_SSLMODE, 5,                                 \
-	    WORDS(0, "prefer", "require", "verify-ca", "verify-full"),         \
-	    "prefer, require, verify-ca or verify-full: TLS between members")  \
+	    AUTO(tls.is_given,                                                 \
+		WORDS(0, "prefer", "require", "verify-ca", "verify-full")),    \
+	    "auto, prefer, require, verify-ca or verify-full: members' TLS")   \
 	X(OTHER, tls.rootcert, SETTING_SSLROOTCERT, 5, PATH,                   \
 	    "root certificate file for replication_sslmode")                   \
 	X(OTHER, sync_site, SETTING_SYNC_SITE, 6, WORDS(0, "any", "remote"),   \
@@ -117,8 +125,8 @@ enum {
 	    COUNT(5000, EVENTS_MAX, 50000),                                    \
 	    "number of events that each node keeps")                           \
 	X(NUMBER, server_certificates, "server_certificates",                  \
-	    SETTING_OPTIONAL, WORDS(0, "off", "on"),                           \
-	    "off or on: the cluster issues PostgreSQL's certificates")         \
+	    SETTING_OPTIONAL, WORDS(SWITCH_AUTO, "off", "on", "auto"),         \
+	    "auto, on or off: the cluster issues PostgreSQL's certificates")   \
 	X(TEXT, server_names, "server_names", SETTING_OPTIONAL, HOSTS,         \
 	    "host names and addresses that applications connect to")           \
 	X(NUMBER, copy_logical_slots, SETTING_COPY_SLOTS, SETTING_OPTIONAL,    \
@@ -170,6 +178,10 @@ struct replication_tls {
 	uint8_t mode; /* enum sslmode */
 	/* root certificate file; "" = libpq's default */
 	char rootcert[ROOTCERT_MAX_LEN + 1];
+	bool is_given; /* Without this, "prefer" stands for "auto". */
+	/* The rest comes from the sections; see replication_tls.h. */
+	uint8_t offered; /* the strictest enum sslmode that all members serve */
+	char ca[1024];	 /* the certificate of the server CA, or "" */
 };
 
 enum sync_site {

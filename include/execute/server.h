@@ -57,8 +57,8 @@ struct watched {
 
 /* What is known of PostgreSQL's certificate; see server_certificate.h. */
 struct certificate_facts {
-	/* NULL if there is none, or if nothing suggests that it is verified */
-	struct x509_st *presented;
+	struct x509_st *presented; /* NULL if there is none */
+	struct report_tls offer;
 	uint64_t order_hash;
 	bool is_users, is_served, is_due;
 	char error[ERRMSG_MAX]; /* why no certificate could be issued */

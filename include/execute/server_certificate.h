@@ -6,10 +6,13 @@
 #define FAILOVERD_SERVER_CERTIFICATE_H
 
 #include "configuration/issued_certificate.h"
+#include "core/view.h"
 #include "execute/server.h"
 
 /* Must be called at every heartbeat.  On the coordinator, it makes the CA. */
-void server_certificate_beat(struct server *server);
+void server_certificate_beat(struct server *server, const struct view *view);
+void server_certificate_fill_report(const struct server *server,
+    struct report *report);
 void server_certificate_order(const struct server *server,
     struct certificate_order *order);
 /* Returns NULL while PostgreSQL is down, or the facts are about to change. */

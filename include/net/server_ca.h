@@ -10,6 +10,7 @@
 #ifndef FAILOVERD_SERVER_CA_H
 #define FAILOVERD_SERVER_CA_H
 
+#include "core/replication_tls.h"
 #include "core/state.h"
 #include "net/tls.h"
 
@@ -19,7 +20,6 @@
  */
 #define SERVER_ONLY_ADDRESS "127.0.0.86"
 #define SERVER_LOCAL_NAMES  "localhost,127.0.0.1,::1"
-#define SERVER_CA_ROW	    "server_ca"
 /* An issued certificate is valid for this long, and is due after half of it. */
 #define SERVER_CERTIFICATE_DAYS 365
 
@@ -31,8 +31,6 @@ struct x509_st;
 /* Makes the row of a new CA. */
 int server_ca_create(const char *cluster, struct section_row *row,
     char *errmsg);
-/* Returns the CA's certificate within the value of its row, or "". */
-const char *server_ca_public_part(const char *ca);
 /* Returns false if server_certificates is off, or there is no CA yet. */
 bool server_ca_certificate(const struct state *state, char pem[PEM_MAX]);
 /*

@@ -11,6 +11,10 @@
 #define TLS_PATH_MAX	(2 * CONF_PATH_MAX + 2)
 /* From libpq 16 on, this sslrootcert means the CAs of the operating system. */
 #define TLS_SYSTEM_ROOTS	"system"
+/* libpq ignores a root certificate or revocation list that does not exist. */
+#define TLS_NO_FILE	"/dev/null/none"
+/* This file in the state directory has the certificate of the server CA. */
+#define TLS_CA_FILE	"server_ca.crt"
 
 /* Resolves a file name relative to the data directory.  Returns path. */
 const char *postgres_tls_path(const struct postgres *pg, const char *file,

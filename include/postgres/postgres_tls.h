@@ -22,7 +22,8 @@ struct state;
 /* ---- postgres_tls.c ---- */
 
 enum tls_source {
-	TLS_SOURCE_NONE, /* ssl is off, or has Debian's snakeoil certificate */
+	TLS_SOURCE_NONE, /* ssl is unset, or has Debian's snakeoil certificate */
+	TLS_SOURCE_OFF,	 /* a configuration file turns ssl off */
 	TLS_SOURCE_MISSING, /* ssl is on, with a default file that is missing */
 	TLS_SOURCE_USER	    /* failoverd must not or cannot replace it */
 };
@@ -30,7 +31,7 @@ enum tls_source {
 enum tls_source postgres_tls_source(const struct postgres *pg);
 bool postgres_tls_is_issued(const struct postgres *pg);
 
-/* Returns {"sslmode", "sslrootcert"}; the caller owns the result. */
+/* Returns {"sslmode", "sslrootcert", "offered"}; the caller owns the result. */
 json_t *replication_tls_json(const struct replication_tls *tls);
 /* Parses the TLS settings; a missing or invalid key gets its default. */
 struct replication_tls replication_tls_from_json(const json_t *object);
@@ -40,6 +41,8 @@ struct replication_tls replication_tls_from_json(const json_t *object);
  * where it survives a clone.  [worker]
  */
 void postgres_tls_save_root(const struct postgres *pg);
+/* Writes TLS_CA_FILE unless it is up to date.  [worker] */
+void postgres_tls_save_ca(const struct postgres *pg);
 
 /* Returns true if sslmode=verify-full accepts the certificate for this host. */
 bool postgres_tls_names_host(X509 *certificate, const char *host);

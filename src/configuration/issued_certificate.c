@@ -36,7 +36,8 @@ make_plan(const struct postgres *pg, const struct certificate_order *order,
 	if (!exists && order->ca[0] == '\0')
 		return;
 	source = postgres_tls_source(pg);
-	plan->is_wanted = order->ca[0] != '\0' && source != TLS_SOURCE_USER;
+	plan->is_wanted = order->ca[0] != '\0' && source != TLS_SOURCE_USER &&
+	    (source != TLS_SOURCE_OFF || order->overrides_off);
 	plan->is_usable = exists &&
 	    !file_read_text(TLS_ISSUED_PATH(pg), old, sizeof(old), errmsg) &&
 	    secret_file_check(TLS_ISSUED_PATH(pg), geteuid(),

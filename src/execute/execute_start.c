@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/replication_tls.h"
 #include "core/texts.h"
 #include "execute/logical_watch.h"
 #include "execute/member_address.h"
@@ -35,7 +36,9 @@ start_hba_hash(const struct execute *ex)
 		hash = fnv_add_text(hash, state->members[i].pg_address);
 	/* A change of these has primary_conninfo written again as well. */
 	hash = fnv_add_text(hash, state->settings.tls.rootcert);
-	hash = (hash ^ state->settings.tls.mode) * FNV_PRIME;
+	hash = (hash ^ replication_tls_mode(&state->settings.tls)) * FNV_PRIME;
+	hash = (hash ^ replication_tls_uses_server_ca(&state->settings.tls)) *
+	    FNV_PRIME;
 	hash = (hash ^ member_address_is_taken(ex->server, state_member(state,
 	    ex->order.upstream_id))) * FNV_PRIME;
 	hash = (hash ^ (uint64_t)state->settings.copy_logical_slots) * FNV_PRIME;

@@ -10,8 +10,11 @@
 #include <string.h>
 
 #include "core/command.h"
+#include "core/decide.h"
 #include "core/texts.h"
 #include "execute/execute.h"
+#include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 #include "lib/background.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -31,20 +34,26 @@ ca_proposed(void *arg, enum proposal_result result, const char *why)
 
 /* An entry that is yet to be applied could hold a CA, which must stay. */
 static void
-make_ca(struct local *local, struct server_certificate *watch)
+make_ca(struct local *local, struct server_certificate *watch,
+    const struct view *view)
 {
 	struct command command = { .type = CMD_SECTION,
 		.time_us = local_wall_us(local),
 		.why = "a CA for server certificates was created" };
+	const bool has_level = local->state.level >= LEVEL_RECOVERY;
 	char errmsg[ERRMSG_MAX];
 
 	if (watch->proposing || !raftio_may_decide(local->raftio) ||
+	    (!has_level && !decide_level_is_understood(&local->state, view, LEVEL_RECOVERY)) ||
 	    monotime_before(local->now, watch->next_proposal) ||
 	    local->state.applied != raft_last_index(raftio_raft(local->raftio)))
 		return;
 	watch->proposing = true;
 	watch->next_proposal = monotime_add_ms(local->now, PROPOSAL_MS);
-	if (server_ca_create(local->state.cluster, &command.u.row, errmsg) == 0)
+	if (!has_level)
+		decide_level_command(LEVEL_RECOVERY, &command);
+	if (!has_level ||
+	    server_ca_create(local->state.cluster, &command.u.row, errmsg) == 0)
 		raftio_propose(local->raftio, &command, ca_proposed, watch);
 	else
 		ca_proposed(watch, PROPOSAL_REFUSED, errmsg);
@@ -62,6 +71,7 @@ server_certificate_order(const struct server *server,
 	    section_find(&state->sections, SECTION_SECRETS, SERVER_CA_ROW,
 		&row))
 		memcpy(order->ca, row.value, sizeof(order->ca));
+	order->overrides_off = state->settings.server_certificates == SWITCH_ON;
 	memcpy(order->node, server->local->conf.node, sizeof(order->node));
 	memcpy(order->names, state->settings.server_names,
 	    sizeof(order->names));
@@ -76,23 +86,45 @@ struct certificate_look {
 	struct certificate_facts facts;
 };
 
+/* Only the configuration can say that there is no TLS; a handshake may just fail. */
+static struct report_tls
+find_offer(const struct certificate_look *look, bool is_on)
+{
+	const struct certificate_facts *facts = &look->facts;
+
+	if (!is_on)
+		return (struct report_tls){ .is_unknown = facts->is_due };
+	if (facts->presented == NULL ||
+	    facts->is_served != postgres_tls_is_issued(&look->pg))
+		return (struct report_tls){ .is_unknown = true };
+	return (struct report_tls){ .mode = facts->is_served &&
+		    postgres_tls_names_host(facts->presented, look->pg.host) ?
+		SSLMODE_VERIFY_FULL :
+		SSLMODE_REQUIRE };
+}
+
 static int
 look_run(void *job, char *errmsg)
 {
 	struct certificate_look *look = job;
 	struct certificate_facts *facts = &look->facts;
+	char ssl[16];
+	bool is_on;
 
+	postgres_tls_save_ca(&look->pg);
+	postgres_user_value(&look->pg, "ssl", "off", ssl, sizeof(ssl));
+	is_on = postgres_boolean(ssl) == 1 || postgres_tls_is_issued(&look->pg);
 	facts->is_users = postgres_tls_source(&look->pg) == TLS_SOURCE_USER;
 	facts->is_due = issued_certificate_is_due(&look->pg, &look->order);
 	if (facts->is_due && look->order.ca[0] != '\0')
 		(void)file_read_text(PATH_JOIN(look->pg.run_dir,
 					 ISSUED_ERROR_FILE),
 		    facts->error, sizeof(facts->error), errmsg);
-	if (facts->is_users || postgres_tls_is_issued(&look->pg) ||
-	    look->order.names[0] != '\0')
+	if (is_on)
 		facts->presented = postgres_tls_presented(&look->pg);
 	facts->is_served = server_ca_has_signed(look->order.ca,
 	    facts->presented);
+	facts->offer = find_offer(look, is_on);
 	return 0;
 }
 
@@ -115,7 +147,7 @@ look_done(void *job, const char *error)
 }
 
 void
-server_certificate_beat(struct server *server)
+server_certificate_beat(struct server *server, const struct view *view)
 {
 	struct server_certificate *watch = &server->certificate;
 	struct local *local = server->local;
@@ -125,7 +157,7 @@ server_certificate_beat(struct server *server)
 
 	server_certificate_order(server, &order);
 	if (local->state.settings.server_certificates && order.ca[0] == '\0')
-		make_ca(local, watch);
+		make_ca(local, watch, view);
 	if (watch->look.busy || !guarded_is_running(server) ||
 	    !server->was_answering || local_is_behind(local))
 		return;
@@ -133,12 +165,14 @@ server_certificate_beat(struct server *server)
 	if (hash != watch->facts.order_hash)
 		watch->next_reload = local->now;
 	else if (watch->loaded_us == probe_loaded_us(server->probe) &&
-	    !background_is_due(&watch->look, local->now, LOOK_MS))
+	    !background_is_due(&watch->look, local->now,
+		watch->facts.offer.is_unknown ? PROPOSAL_MS : LOOK_MS))
 		return;
 	look = (struct certificate_look){ .server = server,
 		.pg = server->pg,
 		.order = order,
 		.facts.order_hash = hash };
+	look.pg.tls = local->state.settings.tls;
 	watch->loaded_us = probe_loaded_us(server->probe);
 	(void)background_try(local->loop, &watch->look, WORKERS_INSPECT,
 	    look_run, look_done, &look, sizeof(look));
@@ -156,6 +190,22 @@ server_certificate_facts(const struct server *server)
 	    (facts->is_due && facts->error[0] == '\0'))
 		return NULL;
 	return facts;
+}
+
+void
+server_certificate_fill_report(const struct server *server,
+    struct report *report)
+{
+	const struct settings *settings = &server->local->state.settings;
+	const struct certificate_facts *facts;
+
+	if (!server->local->conf.has_postgresql)
+		report->more.tls.mode = SSLMODE_VERIFY_FULL;
+	else if ((settings->server_certificates && settings->tls.ca[0] == '\0') ||
+	    (facts = server_certificate_facts(server)) == NULL)
+		report->more.tls.is_unknown = true;
+	else
+		report->more.tls = facts->offer;
 }
 
 bool

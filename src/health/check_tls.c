@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "checker.h"
+#include "core/replication_tls.h"
 #include "core/shorten.h"
 #include "execute/server_certificate.h"
 #include "health/check_round.h"
@@ -153,6 +154,7 @@ check_tls(struct server *server, const struct replication_tls *tls,
 	};
 
 	trial.pg.tls = *tls;
+	trial.pg.tls.offered = server->local->state.settings.tls.offered;
 	memcpy(trial.node, server->local->conf.node, sizeof(trial.node));
 	snprintf(trial.file, sizeof(trial.file), "%s", file);
 	list_servers(&trial, &server->local->state);
@@ -180,6 +182,7 @@ static void
 note_validity(struct checker *checker, const struct certificate_facts *facts)
 {
 	const enum check_id id = CHECK_SERVER_CERTIFICATE;
+	const struct settings *settings = &checker->local->state.settings;
 	const X509 *cert = facts->presented;
 	int life = 0, days = 0, seconds = 0;
 
@@ -202,11 +205,19 @@ note_validity(struct checker *checker, const struct certificate_facts *facts)
 		    "PostgreSQL's certificate expires within %d day%s",
 		    days + 1, days == 0 ? "" : "s");
 	else if (facts->is_users &&
-	    checker->local->state.settings.server_certificates)
+	    settings->server_certificates == SWITCH_ON)
 		check_note(checker, id, CHECK_WARN,
 		    "Remove ssl, ssl_cert_file and ssl_key_file. " SEE_PAGE,
 		    "server_certificates is on, but PostgreSQL keeps your own "
 		    "TLS settings");
+	else if (cert == NULL && !facts->offer.is_unknown &&
+	    replication_tls_is_auto(&settings->tls) &&
+	    (settings->tls.ca[0] != '\0' || !settings->server_certificates))
+		check_note(checker, id, CHECK_WARN,
+		    "Remove ssl = off, and set server_certificates=auto. To "
+		    "accept this, set " SETTING_SSLMODE "=prefer.",
+		    "PostgreSQL offers no TLS, so its WAL and queries travel "
+		    "in clear text");
 	else if (cert != NULL)
 		check_note(checker, id, CHECK_PASS, "",
 		    "PostgreSQL's certificate is valid for another %d days",

@@ -26,6 +26,7 @@
 #include "membership/bootstrap_backup.h"
 #include "membership/certificate.h"
 #include "membership/node_defaults.h"
+#include "net/server_ca.h"
 #include "net/tls.h"
 #include "own_files.h"
 #include "lib/child.h"
@@ -272,6 +273,10 @@ look_at_settings(struct found *f)
 		    &f->settings.tls, &f->look);
 	keep_patronis_slots(f);
 	f->pg.tls = f->settings.tls;
+	if (f->settings.server_certificates &&
+	    f->settings.tls.rootcert[0] == '\0' &&
+	    postgres_tls_source(&f->pg) == TLS_SOURCE_NONE)
+		return;
 	if (postgres_tls_check_files(&f->pg, errmsg) != 0)
 		finding_fail(&f->look, "Omit the setting now, and set it after "
 		    "the cluster has been created. "
@@ -402,6 +407,14 @@ make_data(struct found *f)
 	    f->errmsg);
 }
 
+/* With a CA in the first entry, PostgreSQL offers TLS from its first start. */
+static int
+make_server_ca(struct found *f)
+{
+	return f->settings.server_certificates && f->server_ca.value[0] == '\0' ?
+	    server_ca_create(f->conf.cluster, &f->server_ca, f->errmsg) : 0;
+}
+
 /* ---- the way back ---- */
 
 static void
@@ -501,7 +514,8 @@ found_run(void *job, char *errmsg)
 	    make_directory(f, "markers", f->errmsg) == 0 &&
 	    (f->external_ca ? take_pki(f) : make_pki(f)) == 0 &&
 	    make_secrets(f) == 0 && (f->source.observe ? mark_data(f) :
-	    make_data(f)) == 0 && found_repository_end(&f->conf, f->errmsg) == 0)
+	    make_data(f)) == 0 && make_server_ca(f) == 0 &&
+	    found_repository_end(&f->conf, f->errmsg) == 0)
 		return 0;
 	undo(f);
 	return -1;

@@ -395,7 +395,7 @@ found_repository(const struct found_source *source, const struct postgres *pg,
 	take_settings(result, backup_request_read(source->order).settings,
 	    settings);
 	if (!is_staging(source) && !take_server_ca(source, pg, server_ca) &&
-	    settings->server_certificates)
+	    settings->server_certificates != SWITCH_OFF)
 		json_array_append_new(restore_summary_read(result).notes,
 		    json_string("The server CA is NOT restored; only encrypted "
 				"backups have it. Give applications the output "

@@ -105,14 +105,6 @@ server_ca_create(const char *cluster, struct section_row *row, char *errmsg)
 	return 0;
 }
 
-const char *
-server_ca_public_part(const char *ca)
-{
-	const char *begin = strstr(ca, "-----BEGIN CERTIFICATE-----");
-
-	return begin != NULL ? begin : "";
-}
-
 static bool
 find_row(const struct state *state, struct section_row *row)
 {
@@ -123,10 +115,8 @@ find_row(const struct state *state, struct section_row *row)
 bool
 server_ca_certificate(const struct state *state, char pem[PEM_MAX])
 {
-	struct section_row row;
-
 	snprintf(pem, PEM_MAX, "%s",
-	    find_row(state, &row) ? server_ca_public_part(row.value) : "");
+	    state->settings.server_certificates ? state->settings.tls.ca : "");
 	return pem[0] != '\0';
 }
 

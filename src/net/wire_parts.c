@@ -354,6 +354,13 @@ format_integrity(struct codec *codec, struct report_integrity *part)
 }
 
 static void
+format_tls(struct codec *codec, struct report_tls *part)
+{
+	codec_enum(codec, &part->mode, SSLMODE_VERIFY_FULL);
+	codec_bool(codec, &part->is_unknown);
+}
+
+static void
 format_sorting(struct codec *codec, struct report_sorting *part)
 {
 	codec_u64(codec, &part->epoch);

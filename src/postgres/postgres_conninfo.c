@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/quote.h"
+#include "core/replication_tls.h"
 #include "lib/fail.h"
 
 #define SAVED_ROOT "replication_root.crt"
@@ -41,8 +42,13 @@ const char *
 postgres_tls_root(const struct postgres *pg, bool copying,
     char path[TLS_PATH_MAX])
 {
+	if (replication_tls_uses_server_ca(&pg->tls)) {
+		snprintf(path, TLS_PATH_MAX, "%s/" TLS_CA_FILE, pg->state_dir);
+		return path;
+	}
 	if (pg->tls.mode == SSLMODE_PREFER)
-		return "";
+		return replication_tls_mode(&pg->tls) == SSLMODE_PREFER ? "" :
+		    TLS_NO_FILE;
 	if (postgres_tls_in_data_dir(pg, pg->tls.rootcert) == NULL)
 		return pg->tls.rootcert;
 	if (!copying)
@@ -70,18 +76,27 @@ postgres_conninfo(const struct postgres *pg, const char *host,
     const char *address, const char *port, const char *application_name,
     const char *database, char *conninfo, char *errmsg)
 {
-	char constants[160], path[TLS_PATH_MAX];
+	char constants[256], path[TLS_PATH_MAX];
 	const char *root = postgres_tls_root(pg,
 	    strcmp(application_name, CLONE_NAME) == 0, path);
+	const unsigned mode = replication_tls_mode(&pg->tls);
 	unsigned char number[sizeof(struct in6_addr)];
 	size_t len = 0;
 
+	/*
+	 * With channel binding, the server that holds the certificate must prove
+	 * that it knows the role's verifier.  libpq would reject the server CA's
+	 * certificates if the user's home had the revocation list of another CA.
+	 */
 	snprintf(constants, sizeof(constants),
 	    " connect_timeout=5"
 	    " tcp_user_timeout=5000 keepalives=1 keepalives_idle=2"
 	    " keepalives_interval=1 keepalives_count=3 sslmode=%s"
-	    " gssencmode=disable",
-	    sslmode_name(pg->tls.mode));
+	    " gssencmode=disable%s%s",
+	    sslmode_name(mode),
+	    mode != SSLMODE_PREFER ? " channel_binding=require" : "",
+	    replication_tls_uses_server_ca(&pg->tls) ? " sslcrl=" TLS_NO_FILE :
+						       "");
 	if ((address == NULL || address[0] == '\0') &&
 	    (inet_pton(AF_INET, host, number) == 1 ||
 		inet_pton(AF_INET6, host, number) == 1))

@@ -32,7 +32,7 @@ static const struct json_field request_fields[] = { NUMBER(job_id),
 /* An agent that was started before an update of the package leaves these out. */
 static const struct json_field optional_fields[] = { NUMBER(previous_major),
 	NUMBER(previous_catalog_version), NUMBER(restored_timeline),
-	NUMBER(is_way_back), { 0 } };
+	NUMBER(is_way_back), NUMBER(tls.is_given), NUMBER(tls.offered), { 0 } };
 
 static const struct json_field conf_fields[] = { CONF(file), CONF(node),
 	CONF(pg_advertise), CONF(data_dir), CONF(config_file), CONF(bin_dir),

@@ -8,6 +8,7 @@
 #include "job.h"
 
 #include "config.h"
+#include "core/replication_tls.h"
 #include "core/typed.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
@@ -166,6 +167,11 @@ check_replication_tls(const struct job *job, struct findings *findings)
 	}
 	pg.tls = tls;
 	pg.major = (unsigned)job->pg_major;
+	/* The new node gets the server CA, and one of its certificates. */
+	pg.tls.offered = SSLMODE_PREFER;
+	if (replication_tls_uses_server_ca(&tls) &&
+	    (!job->adopt || postgres_tls_source(&pg) == TLS_SOURCE_NONE))
+		pg.tls = (struct replication_tls){ .mode = SSLMODE_REQUIRE };
 	if (tls.mode != SSLMODE_PREFER &&
 	    (job->adopt ? try_configured : try_clone)(job, &pg, errmsg) != 0)
 		finding_fail(findings, TLS_HINT_PAGE,

@@ -59,7 +59,8 @@ look(struct agent_services *table, bool beat)
 	if (beat) {
 		membership_beat(&services->membership);
 		curve_keeper_beat(services->parts.curves);
-		server_certificate_beat(&services->agent.server);
+		server_certificate_beat(&services->agent.server,
+		    &services->agent.coordinator.view);
 		location_beat(&services->agent.server);
 	}
 	secrets_turn(&services->membership.secrets);
@@ -138,6 +139,7 @@ fill_report(struct agent_services *table, struct report *report)
 	drift_watch_fill_report(&services->drift, report);
 	page_watch_fill_report(&services->pages, report);
 	logical_watch_fill_report(&services->agent.server, report);
+	server_certificate_fill_report(&services->agent.server, report);
 	virtual_ip_fill_report(&services->virtual_ip, services->agent.local.now,
 	    report);
 	certificate_fill_report(&services->membership.certificate, report);

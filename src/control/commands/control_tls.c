@@ -145,7 +145,7 @@ control_server_ca(struct request *r)
 		request_data(r, json_pack("{s:s}", "certificate", pem));
 	else if (!r->local->state.settings.server_certificates)
 		request_refuse(r,
-		    "Run failoverctl config set server_certificates=on.",
+		    "Run failoverctl config set server_certificates=auto.",
 		    "the cluster issues no server certificates");
 	else if (r->waiting == NULL)
 		request_wait(r, control_server_ca);
@@ -178,10 +178,11 @@ control_rotate_server_ca(struct request *r)
 	else if (!state->settings.server_certificates)
 		control_server_ca(r);
 	else if (replication_tls_strength(&state->settings.tls) >=
-	    SSLMODE_VERIFY_CA)
+	    SSLMODE_VERIFY_CA &&
+	    !replication_tls_uses_server_ca(&state->settings.tls))
 		request_refuse(r,
 		    "First run failoverctl config set " SETTING_SSLMODE
-		    "=require " SETTING_SSLROOTCERT "=",
+		    "=auto " SETTING_SSLROOTCERT "=",
 		    "standbys would reject the certificates of a new CA");
 	else if (server_ca_create(state->cluster, &command.u.row, errmsg) != 0)
 		request_refuse(r, NULL, "%s", errmsg);

@@ -915,6 +915,8 @@ static const struct {
 	    "activate it" },
 	{ CALM, decide_key,
 	    "a member uses only its new key -> revoke its old key" },
+	{ IN(REIGN_OPEN), decide_offered_tls,
+	    "the members' certificates have changed -> record their sslmode" },
 	{ IN(REIGN_OPEN), decide_collations,
 	    "the primary sorts text otherwise, or indexes were rebuilt -> "
 	    "record that" },

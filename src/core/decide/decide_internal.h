@@ -52,6 +52,7 @@ decide_row_fn decide_restart, decide_stuck;		/* decide_restart.c */
 decide_row_fn decide_late, decide_membership, decide_learner, decide_renewal,
     decide_reclone, decide_transfer, decide_pass_on;
 decide_row_fn decide_level, decide_store;		/* decide_level.c */
+decide_row_fn decide_offered_tls;			/* decide_tls.c */
 decide_row_fn decide_secret, decide_key;		/* decide_secret.c */
 decide_row_fn decide_upstream, decide_lag;		/* decide_upstream.c */
 decide_row_fn decide_followed;				/* decide_record.c */

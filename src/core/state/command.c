@@ -410,7 +410,8 @@ command_set_setting(struct command *command, const struct setting_row *row,
     const struct settings *now, const struct settings *wanted)
 {
 	char text[SETTING_TEXT_MAX];
-	const char *value = setting_text(row, wanted, text);
+	const char *value = row->unit == NULL ? setting_text(row, wanted, text) :
+	    settings_format(row->name, setting_number(row, wanted), text);
 
 	/* The row comes first, so that no third value is in force in between. */
 	if (setting_is_keyed(row) || (setting_number(row, wanted) == row->def &&

@@ -179,6 +179,8 @@ state_apply_setting(struct state *state, const struct command *command,
 	if (change_setting(&settings, command, errmsg) != 0 ||
 	    settings_check(&settings, errmsg) != 0)
 		return state_ignored(why, "%s", errmsg);
+	/* Only a row of the sections marks a value as given. */
+	settings.tls.is_given = state->settings.tls.is_given;
 	if (settings.sync_site > state->settings.sync_site &&
 	    sites_check_remote(state, settings.sync_standbys, errmsg) != 0)
 		return state_ignored(why, "%s", errmsg);

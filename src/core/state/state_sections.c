@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "core/replication_tls.h"
 #include "state_codec.h"
 #include "state_internal.h"
 
@@ -100,6 +101,7 @@ state_read_keyed_settings(struct state *state)
 	}
 	while (section_next(&state->sections, SECTION_SETTINGS, &at, &row))
 		(void)take_setting(&state->settings, &row);
+	replication_tls_read(state);
 }
 
 bool

@@ -14,6 +14,7 @@
 #include "lib/fail.h"
 #include "postgres/postgres_fallback.h"
 #include "postgres/postgres_late_commits.h"
+#include "postgres/postgres_tls.h"
 #include "postgres/sql_session.h"
 #include "work_internal.h"
 
@@ -119,6 +120,8 @@ work_run(struct task *task)
 	char *errmsg = task->errmsg;
 	void *work = task;
 
+	/* A task, or the clone or rewind after it, may connect to a member. */
+	postgres_tls_save_ca(pg);
 	switch (task->kind) {
 	case TASK_START:
 		return work_start(pg, work, errmsg);

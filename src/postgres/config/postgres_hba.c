@@ -15,6 +15,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "core/replication_tls.h"
 #include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "lib/fail.h"
@@ -132,7 +133,8 @@ postgres_hba_text(const struct postgres *pg, const char *const *addresses,
 	text_add(&out, "# Only members of the cluster may connect as this "
 	    "role.\n");
 	for (i = 0; i < address_count && result == 0; i++)
-		result = put_hba_address(&out, pg->tls.mode != SSLMODE_PREFER,
+		result = put_hba_address(&out,
+		    replication_tls_mode(&pg->tls) != SSLMODE_PREFER,
 		    addresses[i], errmsg);
 	for (i = 0; i < 2; i++)
 		text_add(&out, "host    all,replication  \"%s\"  all  reject\n"

@@ -27,14 +27,15 @@
 json_t *
 replication_tls_json(const struct replication_tls *tls)
 {
-	return json_pack("{s:s,s:o}", "sslmode", sslmode_name(tls->mode),
-	    "sslrootcert", control_text(tls->rootcert));
+	return json_pack("{s:s,s:o,s:i}", "sslmode", sslmode_name(tls->mode),
+	    "sslrootcert", control_text(tls->rootcert), "offered", tls->offered);
 }
 
 struct replication_tls
 replication_tls_from_json(const json_t *object)
 {
-	struct replication_tls tls = { 0 };
+	struct replication_tls tls = { .offered =
+	    (uint8_t)json_number_of(object, "offered") };
 	char errmsg[ERRMSG_MAX];
 
 	(void)replication_tls_set(&tls, SETTING_SSLMODE,
@@ -46,6 +47,23 @@ replication_tls_from_json(const json_t *object)
 
 /* ---- the root certificate ---- */
 
+static void
+save_text(const char *path, const char *text)
+{
+	char errmsg[ERRMSG_MAX];
+
+	if (!file_has_text(path, text) &&
+	    file_replace(path, text, 0600, errmsg) != 0)
+		log_warning("act", "%s", errmsg);
+}
+
+void
+postgres_tls_save_ca(const struct postgres *pg)
+{
+	if (pg->tls.ca[0] != '\0')
+		save_text(PATH_JOIN(pg->state_dir, TLS_CA_FILE), pg->tls.ca);
+}
+
 void
 postgres_tls_save_root(const struct postgres *pg)
 {
@@ -56,9 +74,7 @@ postgres_tls_save_root(const struct postgres *pg)
 
 	if (strcmp(from, to) == 0 || file_load(from, &text, errmsg) != 0)
 		return;
-	if (!file_has_text(to, text) &&
-	    file_replace(to, text, 0600, errmsg) != 0)
-		log_warning("act", "%s", errmsg);
+	save_text(to, text);
 	free(text);
 }
 
@@ -288,12 +304,13 @@ postgres_tls_source(const struct postgres *pg)
 		size) ||
 	    postgres_find_setting(altered, "ssl_key_file", NULL, value, size))
 		return TLS_SOURCE_USER;
-	postgres_user_value(pg, "ssl", "off", value, size);
+	if (!postgres_user_value(pg, "ssl", "off", value, size))
+		return TLS_SOURCE_NONE;
 	if (postgres_boolean(value) != 1)
 		return postgres_find_setting(altered, "ssl", NULL, value,
 			   size) ?
 		    TLS_SOURCE_USER :
-		    TLS_SOURCE_NONE;
+		    TLS_SOURCE_OFF;
 	if (!postgres_user_value(pg, "ssl_cert_file", "server.crt", value,
 		size))
 		return access(postgres_tls_path(pg, value, path), F_OK) == 0 ?

@@ -204,8 +204,7 @@ postgres_tls_presented(const struct postgres *pg)
 	X509 *certificate = NULL;
 	FILE *in;
 
-	/* libpq verifies nothing if the root certificate does not exist. */
-	client.tls = (struct replication_tls){ SSLMODE_REQUIRE, "/dev/null/-" };
+	client.tls = (struct replication_tls){ .offered = SSLMODE_REQUIRE };
 	own->presented = &certificate;
 	text_append(own->address, sizeof(own->address),
 	    strchr(pg->host, ':') != NULL ? "[%s]:%s" : "%s:%s", pg->host,

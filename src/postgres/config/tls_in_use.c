@@ -170,15 +170,9 @@ static const struct {
 	{ "sslcrldir", NULL,
 	    "members read the certificate revocation list only from "
 	    "~/.postgresql/root.crl" },
-	{ "channel_binding", "require",
-	    "cluster members connect with "
-	    "channel_binding=prefer" },
 	{ "gssencmode", "require",
 	    "cluster members connect with "
 	    "gssencmode=disable" },
-	{ "require_auth", NULL,
-	    "members accept any authentication method that the server "
-	    "requests" },
 	{ "ssl_min_protocol_version", "TLSv1.3",
 	    "set ssl_min_protocol_version in postgresql.conf instead" },
 	{ "service", NULL, "members do not read a connection service file" },
@@ -271,9 +265,10 @@ read_mode(struct tls_in_use *use, const struct postgres *pg,
 	if (mode[0] == '\0' && json_text(options, "requiressl")[0] == '1')
 		mode = "require";
 	(void)replication_tls_set(tls, SETTING_SSLMODE, mode, errmsg);
-	/* Channel binding is only possible with TLS. */
+	/* From "require" on, members insist on SCRAM with channel binding. */
 	if (tls->mode == SSLMODE_PREFER &&
-	    strcmp(json_text(options, "channel_binding"), "require") == 0)
+	    (strcmp(json_text(options, "channel_binding"), "require") == 0 ||
+		json_text(options, "require_auth")[0] != '\0'))
 		tls->mode = SSLMODE_REQUIRE;
 	if (tls->mode == SSLMODE_PREFER)
 		return;

@@ -27,5 +27,5 @@ const struct cli_command command_server_ca = {
 	.example = "server-ca",
 	.about =
 	    "Use the file as sslrootcert, with sslmode=verify-full. It holds "
-	    "no secret. The setting server_certificates must be on.",
+	    "no secret.",
 };

@@ -1,0 +1,75 @@
+/*
+ * decide_tls.c - records the strictest sslmode that all members can serve.
+ *
+ * Only a member's configuration lowers that mode.  Silence or a failure never
+ * does, so that nobody can turn encryption off by disturbing a node.
+ */
+#include <string.h>
+
+#include "core/mutant.h"
+#include "core/replication_tls.h"
+#include "decide_internal.h"
+
+/* Returns the mode, and the member that keeps it from being stricter, if any. */
+static unsigned
+find_offer(const struct facts *f, const struct member **weakest)
+{
+	const unsigned stored = f->state->settings.tls.offered;
+	unsigned mode = SSLMODE_VERIFY_FULL;
+
+	for (uint32_t i = 0; i < f->state->member_count; i++) {
+		const struct member *member = &f->state->members[i];
+		const struct hearing *hearing = view_of(f->in->view, member->id);
+		unsigned own = RULE_OFF("tls-stays-in-silence") ? SSLMODE_PREFER :
+								  stored;
+
+		/* A node that is being cloned has no server yet. */
+		if (member->phase != MEMBER_READY &&
+		    member->phase != MEMBER_WATCHED)
+			continue;
+		if (hearing != NULL && !hearing->report.more.tls.is_unknown)
+			own = hearing->report.more.tls.mode;
+		else if (RULE_OFF("tls-of-all"))
+			continue;
+		if (own < mode) {
+			mode = own;
+			*weakest = member;
+		}
+	}
+	return mode;
+}
+
+bool
+decide_offered_tls(const struct facts *f, struct decision *d,
+    struct trace *trace)
+{
+	const struct replication_tls *tls = &f->state->settings.tls;
+	const struct member *weakest = NULL;
+	const unsigned mode = find_offer(f, &weakest);
+
+	/* One node's certificate must not take the root certificate from all. */
+	if (mode == tls->offered || f->state->level < LEVEL_RECOVERY ||
+	    (!replication_tls_is_auto(tls) &&
+		replication_tls_uses_server_ca(tls)))
+		return false;
+	trace_add(trace, "all members can serve sslmode=%s -> recorded",
+	    sslmode_name(mode));
+	if (!replication_tls_is_auto(tls))
+		decide_command(f, d, CMD_SECTION, "%s", "");
+	else if (weakest == NULL)
+		decide_command(f, d, CMD_SECTION,
+		    "replication is now encrypted, and verified with the "
+		    "cluster's CA");
+	else
+		decide_command(f, d, CMD_SECTION,
+		    mode == SSLMODE_PREFER ?
+			"replication is no longer always encrypted, because %s "
+			"offers no TLS" :
+			"replication is now encrypted, and verified by channel "
+			"binding, because %s has a certificate of its own",
+		    weakest->name);
+	d->command.u.row = (struct section_row){ .tag = SECTION_OFFERED_TLS,
+		.key = OFFERED_TLS_KEY };
+	strcpy(d->command.u.row.value, sslmode_name(mode));
+	return true;
+}
