@@ -22,9 +22,6 @@
 #define SETTING_SITE_DISTANCE "site_distance"
 
 #define SETTING_COPY_SLOTS "copy_logical_slots"
-#define COPY_SLOTS_EFFECTS                                                     \
-	"Standbys run with hot_standby_feedback = on, and are restarted one "  \
-	"at a time when a logical slot is new to them."
 
 /* "auto" is on, but unlike "on" it overrides no value of PostgreSQL's. */
 enum setting_switch {
@@ -130,8 +127,8 @@ enum {
 	X(TEXT, server_names, "server_names", SETTING_OPTIONAL, HOSTS,         \
 	    "host names and addresses that applications connect to")           \
 	X(NUMBER, copy_logical_slots, SETTING_COPY_SLOTS, SETTING_OPTIONAL,    \
-	    WORDS(0, "off", "on"),                                             \
-	    "off or on: standbys keep copies of all logical slots")           \
+	    WORDS(SWITCH_AUTO, "off", "on", "auto"),                           \
+	    "auto, on or off: standbys keep copies of all logical slots")      \
 	X(TEXT, verify_schedule, "verify_schedule", SETTING_OPTIONAL,          \
 	    SCHEDULE("Sat 02:00"),                                             \
 	    "when the nodes begin to verify their pages, in turn; or off")     \

@@ -192,6 +192,7 @@ struct server {
 
 	struct server_certificate certificate;
 	struct logical_watch *logical; /* NULL until PostgreSQL has run */
+	bool has_logical_slots;	       /* as its last round found */
 	struct wal_check wal;
 	struct { /* see configuration_keeper.h */
 		/* the node may not have the cluster-wide configuration yet */

@@ -43,7 +43,6 @@ struct found_source {
 	 * it
 	 */
 	bool sslmode_given;
-	bool copy_slots_given; /* the same for copy_logical_slots */
 	/*
 	 * recovery target (see bootstrap_backup.h); "" if not starting from a
 	 * backup

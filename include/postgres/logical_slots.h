@@ -15,6 +15,8 @@
 /* ---- logical_marks.c ---- */
 
 struct slot_mark logical_read_mark(const struct postgres *pg, const char *slot);
+/* Returns true if this node has a logical slot, or knows of one on the primary. */
+bool logical_has_slots(const struct postgres *pg);
 /* Marks the logical slots of a stopped server that has been the primary. */
 void logical_mark_originals(const struct postgres *pg);
 /* Drops all logical slots of a stopped server; see state_is_rolling_back(). */
@@ -77,6 +79,7 @@ struct logical_round {
 	struct postgres pg;
 	uint64_t epoch, route;
 	bool is_primary, copies, has_restarted;
+	bool sets_failover; /* A primary gives its slots failover = true. */
 	bool was_primary; /* in this epoch, even if it runs as a standby now */
 	lsn_t fork; /* where this primary took over from another node, or 0 */
 	uint32_t upstream_count; /* 0 unless the standby streams */
@@ -87,13 +90,14 @@ struct logical_round {
 	/* These are kept from round to round. */
 	PGconn *local;
 	uint64_t connected_route;
-	int64_t route_since_ms;
+	int64_t route_since_ms, failover_due_ms;
 	struct logical_list originals;
 
 	/* These are the results. */
 	bool is_idle; /* Nothing can change until PostgreSQL is restarted. */
 	bool has_compared; /* The primary has answered. */
-	bool awaits_consumers;
+	bool awaits_consumers, has_slots;
+	char event[TEXT_MAX_LEN + 1]; /* what was done to a slot, or "" */
 	uint32_t own_copies;
 	char uncopied[SLOTS_TEXT_MAX + 1];
 	int64_t lost_ms, ahead_ms; /* Unix times of these parts of the report */

@@ -202,6 +202,14 @@ void	postgres_start_word(const struct postgres *pg, char *word,
 bool	postgres_user_value(const struct postgres *pg, const char *name,
 	    const char *def, char *value, size_t size);
 
+/* This archive_command lets archive_mode be on while there is no archive. */
+#define NO_ARCHIVE	"true"
+/* Reads a command of the user's; "", and false, for none or NO_ARCHIVE. */
+bool	postgres_user_command(const struct postgres *pg, const char *name,
+	    char *value, size_t size);
+/* Gives a new server what backups and logical replication need.  [worker] */
+int	postgres_set_up_new(const struct postgres *pg, char *errmsg);
+
 /*
  * Where the server is to listen, so that it is reached where this node is
  * advertised: where the user has set nothing, on all addresses; else on what
@@ -275,7 +283,8 @@ struct postgres_owned {
 	/* 17, with wal_level logical: slots of the synchronous standbys, which
 	 * logical decoding waits for; NULL or "" = none */
 	const char *synchronized_slots;
-	bool copies_slots;		/* copy_logical_slots is on */
+	enum setting_switch copies_slots;	/* copy_logical_slots */
+	bool has_logical_slots;		/* see logical_has_slots() */
 	const char *archive_command;	/* NULL = leave the user's */
 	bool archive_mode;		/* on, unless the user's is */
 	const char *archive_gate;	/* the program that runs it; NULL or

@@ -36,7 +36,7 @@ bool patroni_integer(const json_t *value, long long *number);
  * NULL.  Patroni accepts three names for this key.
  */
 json_t *patroni_permanent_slots(const json_t *dynamic);
-/* Returns true if Patroni keeps that logical slot, or any if name is NULL. */
+/* Returns true if Patroni keeps that logical slot. */
 bool patroni_keeps_logical_slot(const json_t *dynamic, const char *name);
 bool patroni_is_standby_cluster(const json_t *dynamic);
 

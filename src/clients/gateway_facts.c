@@ -8,6 +8,7 @@
 #include "gateway_facts.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "clients/gateway_message.h"
 #include "clients/gateway_roles.h"
@@ -17,16 +18,18 @@
 #include "execute/server_certificate.h"
 #include "health/check.h"
 #include "lib/fail.h"
+#include "lib/ip_address.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
 #include "lib/path.h"
 #include "net/server_ca.h"
+#include "postgres/hba_rules.h"
 #include "postgres/probe.h"
 
 #define ASK_EVERY_MS 2000
 #define STALE_MS     30000
 #define QUERY_MS     4000
-#define DAY_US	     INT64_C(86400000000)
+#define MONTH_US     (30 * INT64_C(86400000000))
 
 static const char facts_sql[] =
     "WITH roles AS (SELECT r.oid, name, rolpassword, CASE"
@@ -50,12 +53,38 @@ static const char facts_sql[] =
     " FROM (SELECT DISTINCT coalesce(replace(m[1], '\"\"', '\"'), m[2]) AS name"
     "  FROM regexp_matches($1, '\"((?:[^\"]|\"\")+)\"|([^, \"]+)', 'g') m) "
     "listed"
-    " LEFT JOIN pg_authid r ON rolname::text = name)"
+    " LEFT JOIN pg_authid r ON rolname::text = name),"
+    /* The databases and networks are written as PgBouncer understands them. */
+    " rules AS (SELECT n, type, auth_method <> 'reject' AS admits,"
+    "  coalesce(address || '/' || masklen(inet_merge(netmask::inet,"
+    "   netmask::inet | ~netmask::inet)), address) AS network,"
+    "  ARRAY(SELECT CASE WHEN is_odd THEN 'all' ELSE d END"
+    "   FROM unnest(database) d, LATERAL (SELECT d ~"
+    "    '^/|^same(role|group)$|[[:cntrl:]\"]' AS is_odd) o"
+    "   WHERE d <> 'replication' AND (NOT is_odd OR type = 'hostssl'"
+    "    OR auth_method = 'reject')) AS databases,"
+    "  ARRAY(SELECT name FROM roles WHERE flaw IS NULL AND EXISTS ("
+    "   SELECT FROM unnest(user_name) u WHERE u IN ('all', name) OR CASE"
+    "   WHEN u ~ '^[+].' THEN pg_has_role(roles.oid, (SELECT oid FROM pg_authid"
+    "    WHERE rolname::text = substr(u, 2)), 'MEMBER')"
+    "   WHEN u ~ '^/' AND current_setting('server_version_num')::int >= 160000"
+    "    THEN name ~ substr(u, 2) END) ORDER BY 1) AS roles"
+    "  FROM (SELECT *, row_number() OVER () n FROM pg_hba_file_rules()) r"
+    "  WHERE type IN ('host', 'hostssl', 'hostnossl', 'hostnogssenc'))"
     "SELECT json_build_object('trusting_rule', (" SQL_TRUSTING_RULE
     "),"
+    " 'rules', (SELECT json_agg(to_jsonb(rules) - 'n' ORDER BY n) FROM rules"
+    "  WHERE roles <> '{}' AND databases <> '{}'),"
     " 'connections', current_setting('max_connections')::int -"
     "  current_setting('superuser_reserved_connections')::int,"
     " 'defaults_mark', hashtext(concat(version(), current_setting('TimeZone'),"
+    /* PostgreSQL checks who may connect only when the pool logs in. */
+    "  (SELECT sum(hashtext((to_jsonb(rules) - 'n')::text) * rank::int8) FROM"
+    "   (SELECT *, rank() OVER (ORDER BY n) FROM rules WHERE roles <> '{}') "
+    "rules), ' ',"
+    "  (SELECT sum(hashtext(concat(d.oid, name))) FROM pg_database d, roles"
+    "   WHERE NOT (datallowconn AND has_database_privilege(roles.oid, d.oid, "
+    "'CONNECT'))), ' ',"
     "  (SELECT sum(hash_array(setconfig) + setrole::int8 + setdatabase::int8)"
     "  FROM pg_db_role_setting WHERE pg_column_size(setconfig) < 10000"
     "  AND (setrole = 0 OR setrole IN (SELECT oid FROM roles))))),"
@@ -75,23 +104,27 @@ gateway_roles_ask(struct probe *probe, const char *roles, probe_result_fn *done,
 	    done, arg);
 }
 
-/* The day is part of a mark, so that each gateway's certificate is renewed. */
+/* The month is part of a mark, so that each gateway's certificate is renewed. */
 static json_t *
 pool_json(const struct gateway_facts *facts)
 {
 	const struct state *state = &facts->parts->local->state;
 	char ca[PEM_MAX];
 	const bool has_ca = server_ca_certificate(state, ca);
+	/* With "auto", the next primary may have another certificate, or none. */
 	const bool verifies = has_ca &&
+	    (state->settings.server_certificates == SWITCH_ON ||
+		state->settings.tls.offered == SSLMODE_VERIFY_FULL) &&
 	    server_certificate_is_served(facts->parts->server);
-	const int64_t numbers[] = { has_ca ? clock_wall_us() / DAY_US : 0,
+	const int64_t numbers[] = { has_ca ? clock_wall_us() / MONTH_US : 0,
 		verifies };
 	const uint64_t mark = fnv_add_text(fnv_add(FNV_BEGIN, numbers,
 					       sizeof(numbers)),
 	    state->settings.server_names);
 
-	return json_pack("{s:I,s:O?,s:O?,s:s,s:b,s:I}", "pause_max_ms",
-	    (json_int_t)facts->pause_max_ms, "users",
+	return json_pack("{s:I,s:O?,s:O?,s:O?,s:s,s:b,s:I}", "pause_max_ms",
+	    (json_int_t)facts->pause_max_ms, "clear_rules",
+	    json_object_get(facts->found, "rules"), "users",
 	    json_object_get(facts->found, "users"), "defaults_mark",
 	    json_object_get(facts->found, "defaults_mark"), "ca",
 	    has_ca ? ca : "", "verifies", verifies, "tls_mark",
@@ -149,8 +182,43 @@ gateway_facts_turn(struct gateway_facts *facts)
 	    answered, facts);
 }
 
+/*
+ * PostgreSQL sees only the pool's own TLS, so the pool must apply the rules for
+ * clients without it.  Returns those that match the gateway, or NULL if no rule
+ * demands TLS.  A host name is not resolved, so it can only shut clients out.
+ */
+static json_t *
+find_clear_rules(const json_t *rules, const char *host)
+{
+	json_t *found = json_array(), *rule;
+	bool demands_tls = false;
+	size_t i;
+
+	json_array_foreach(rules, i, rule) {
+		const char *network = json_text(rule, "network");
+		const char *type = json_text(rule, "type");
+		const bool admits = json_flag(rule, "admits");
+		const bool is_tls = strcmp(type, "hostssl") == 0;
+		const bool is_local = strcmp(network, "localhost") == 0 ||
+		    strcmp(network, "samehost") == 0;
+		const bool matches = strcmp(network, "all") == 0 ||
+		    hba_network_contains(network, host) ||
+		    (is_local && ip_is_loopback(host));
+
+		if (!matches && (ip_is_network(network) || (admits && !is_tls)))
+			continue;
+		demands_tls |= admits ? is_tls : strcmp(type, "hostnossl") == 0;
+		if (!is_tls)
+			json_array_append(found, rule);
+	}
+	if (demands_tls)
+		return found;
+	json_decref(found);
+	return NULL;
+}
+
 json_t *
-gateway_facts_for_pool(const struct gateway_facts *facts)
+gateway_facts_for_pool(const struct gateway_facts *facts, const char *host)
 {
 	/* A certificate that was not looked at yet must not turn verification off. */
 	const bool is_known =
@@ -165,6 +233,9 @@ gateway_facts_for_pool(const struct gateway_facts *facts)
 		errmsg) != 0)
 		log_error("gateway", "%s", errmsg);
 	json_object_set_new(pool, "certificate", json_string(pem));
+	json_object_set_new(pool, "clear_rules",
+	    json_pack("o?",
+		find_clear_rules(json_object_get(pool, "clear_rules"), host)));
 	json_object_set_new(pool, "mark",
 	    json_integer((json_int_t)facts->pool_mark));
 	return json_pack("{s:o}", "pool", pool);

@@ -28,7 +28,8 @@ struct gateway_facts {
 /* Asks PostgreSQL again if that is due. */
 void gateway_facts_turn(struct gateway_facts *facts);
 /* Returns the message that a gateway needs for its PgBouncer, or NULL. */
-json_t *gateway_facts_for_pool(const struct gateway_facts *facts);
+json_t *gateway_facts_for_pool(const struct gateway_facts *facts,
+    const char *host);
 /* Notes the findings about pools of that total size; 0 ends them. */
 void gateway_facts_judge(const struct gateway_facts *facts,
     json_int_t pool_size);

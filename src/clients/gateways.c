@@ -414,7 +414,7 @@ take_report(void *arg, uint64_t id, unsigned purpose, const char *host,
 		    TELL_EVERY_MS)) {
 		caller->supplied = g->local->now;
 		send_line(caller->link,
-		    json_line(gateway_facts_for_pool(&g->facts)));
+		    json_line(gateway_facts_for_pool(&g->facts, caller->host)));
 	}
 }
 

@@ -233,7 +233,7 @@ primary_make_roles(struct execute *ex)
 	    PROBE_SQL_ROLE_CREATE, 0, NULL, 5000, role_is_there);
 }
 
-#define COPIES_AGAIN_MS	200
+#define COPIES_AGAIN_MS	20
 
 static void
 copies_read(struct execute *ex, const char *error, int row_count,

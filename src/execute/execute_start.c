@@ -42,6 +42,7 @@ start_hba_hash(const struct execute *ex)
 	hash = (hash ^ member_address_is_taken(ex->server, state_member(state,
 	    ex->order.upstream_id))) * FNV_PRIME;
 	hash = (hash ^ (uint64_t)state->settings.copy_logical_slots) * FNV_PRIME;
+	hash = (hash ^ ex->server->has_logical_slots) * FNV_PRIME;
 	hash += ex->server->origins.version;
 	return must_send_no_wal(ex) ? ~hash : hash;
 }
@@ -119,7 +120,8 @@ start_fill(struct work *work, struct files *files, uint32_t upstream_id,
 	    sizeof(files->self_name));
 	files->member_count = state_data_members(&ex->local->state);
 	files->some_observed = state_watched_members(&ex->local->state) > 0;
-	files->copies_slots = ex->local->state.settings.copy_logical_slots;
+	files->copies_slots =
+	    (enum setting_switch)ex->local->state.settings.copy_logical_slots;
 	files->ssn = *ssn;
 	/* Whoever waits for a standby of a new primary waits for this. */
 	files->need_not_last = upstream_id != 0;

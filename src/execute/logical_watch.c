@@ -16,8 +16,7 @@
 #include "lib/background.h"
 #include "lib/clock.h"
 
-#define ROUND_MS	 1000
-#define QUIET_PRIMARY_MS 5000
+#define ROUND_MS 1000
 /* For HURRY_MS after a change, rounds follow each other within SOON_MS. */
 #define HURRY_MS 15000
 #define SOON_MS	 100
@@ -198,6 +197,9 @@ round_done(void *job, const char *error)
 	(void)error;
 	if (strcmp(watch->uncopied, round->uncopied) != 0)
 		local_ask_turn(watch->server->local, TURN_REPORT);
+	if (round->event[0] != '\0')
+		server_note_cut_short(watch->server, round->event);
+	watch->server->has_logical_slots = round->has_slots;
 	watch->report = round->report;
 	memcpy(watch->uncopied, round->uncopied, sizeof(watch->uncopied));
 	watch->epoch = round->epoch;
@@ -251,6 +253,10 @@ begin_round(struct logical_watch *watch, bool is_primary, bool streams)
 	round->is_primary = is_primary;
 	round->was_primary = reign->primary_id == local_self(local);
 	round->copies = keeps_copies(local);
+	round->sets_failover = is_primary && round->was_primary &&
+	    server->pg.major >= 17 &&
+	    local->state.settings.copy_logical_slots &&
+	    state_watched_members(&local->state) == 0;
 	round->has_restarted = watch->postmaster != server_postmaster(server);
 	round->fork = server->promote.opened_epoch == reign->epoch &&
 		reign->record.from_id != reign->primary_id &&
@@ -278,7 +284,7 @@ logical_watch_turn(struct server *server)
 	const bool is_open = state_phase(&local->state) == REIGN_OPEN;
 	const bool is_primary = server->looked.pg_role == PG_ROLE_PRIMARY;
 	struct logical_watch *watch = server->logical;
-	int64_t wait_ms = is_primary ? QUIET_PRIMARY_MS : ROUND_MS;
+	int64_t wait_ms = ROUND_MS;
 	uint64_t situation;
 	bool streams;
 
@@ -307,8 +313,6 @@ logical_watch_turn(struct server *server)
 		wait_ms = 0;
 	} else if (is_in_a_hurry(watch))
 		wait_ms = SOON_MS;
-	else if (watch->round.awaits_consumers)
-		wait_ms = ROUND_MS;
 	if (monotime_diff_ms(local->now, watch->begun) >= wait_ms)
 		begin_round(watch, is_primary, streams);
 }

@@ -44,7 +44,9 @@ make_ca(struct local *local, struct server_certificate *watch,
 	char errmsg[ERRMSG_MAX];
 
 	if (watch->proposing || !raftio_may_decide(local->raftio) ||
-	    (!has_level && !decide_level_is_understood(&local->state, view, LEVEL_RECOVERY)) ||
+	    (!has_level &&
+		!decide_level_is_understood(&local->state, view,
+		    LEVEL_RECOVERY)) ||
 	    monotime_before(local->now, watch->next_proposal) ||
 	    local->state.applied != raft_last_index(raftio_raft(local->raftio)))
 		return;
@@ -98,9 +100,10 @@ find_offer(const struct certificate_look *look, bool is_on)
 	    facts->is_served != postgres_tls_is_issued(&look->pg))
 		return (struct report_tls){ .is_unknown = true };
 	return (struct report_tls){ .mode = facts->is_served &&
-		    postgres_tls_names_host(facts->presented, look->pg.host) ?
-		SSLMODE_VERIFY_FULL :
-		SSLMODE_REQUIRE };
+			postgres_tls_names_host(facts->presented,
+			    look->pg.host) ?
+		    SSLMODE_VERIFY_FULL :
+		    SSLMODE_REQUIRE };
 }
 
 static int
@@ -201,7 +204,8 @@ server_certificate_fill_report(const struct server *server,
 
 	if (!server->local->conf.has_postgresql)
 		report->more.tls.mode = SSLMODE_VERIFY_FULL;
-	else if ((settings->server_certificates && settings->tls.ca[0] == '\0') ||
+	else if ((settings->server_certificates &&
+		     settings->tls.ca[0] == '\0') ||
 	    (facts = server_certificate_facts(server)) == NULL)
 		report->more.tls.is_unknown = true;
 	else

@@ -81,7 +81,6 @@ static void
 judge_logical(const struct member *member, const struct report *report,
     bool is_primary, struct check_finding *finding)
 {
-	const bool can_copy = report->server_version >= 170000;
 	const char *reason = report->more.slots.reason;
 
 	pass(finding, "no logical replication slot would be lost in a "
@@ -99,15 +98,11 @@ judge_logical(const struct member *member, const struct report *report,
 		    reason);
 	else
 		say(finding, CHECK_WARN, report->server_version >= 190000 ?
-		    "Set wal_level = logical on every node, and create the "
-		    "slot with failover => true." : can_copy ?
-		    "Recreate the slot with failover => true (for a "
-		    "subscription: ALTER SUBSCRIPTION ... SET (failover = true)), "
-		    "or run failoverctl config set " SETTING_COPY_SLOTS "=on" :
-		    "failoverctl config set " SETTING_COPY_SLOTS "=on",
-		    "logical replication slots do not survive a failover %s: %s",
-		    can_copy ? "unless they are created with failover = true" :
-		    "unless " SETTING_COPY_SLOTS " is on", report->logical);
+		    "Set wal_level = logical on every node, and "
+		    SETTING_COPY_SLOTS "=auto." :
+		    "failoverctl config set " SETTING_COPY_SLOTS "=auto",
+		    "logical replication slots do not survive a failover "
+		    "unless " SETTING_COPY_SLOTS " is on: %s", report->logical);
 }
 
 static void

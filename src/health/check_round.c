@@ -208,7 +208,10 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 		json_object_set_new(data, "limits", limits_json(facts));
 		json_object_set_new(data, "archives",
 		    json_boolean(strcmp(facts->setting[SETTING_archive_mode],
-				     "off") != 0));
+				     "off") != 0 &&
+			!(facts->is_primary &&
+			    strcmp(facts->setting[SETTING_archive_command],
+				NO_ARCHIVE) == 0)));
 	}
 	return data;
 }

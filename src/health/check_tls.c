@@ -204,8 +204,7 @@ note_validity(struct checker *checker, const struct certificate_facts *facts)
 		check_note(checker, id, CHECK_WARN, RENEW_HINT,
 		    "PostgreSQL's certificate expires within %d day%s",
 		    days + 1, days == 0 ? "" : "s");
-	else if (facts->is_users &&
-	    settings->server_certificates == SWITCH_ON)
+	else if (facts->is_users && settings->server_certificates == SWITCH_ON)
 		check_note(checker, id, CHECK_WARN,
 		    "Remove ssl, ssl_cert_file and ssl_key_file. " SEE_PAGE,
 		    "server_certificates is on, but PostgreSQL keeps your own "

@@ -198,8 +198,8 @@ list_kept(const struct preview *p, json_t *settings)
 	    !json_flag(p->description, "tls"))
 		add(kept, "port %s", ours + 1);
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		postgres_user_value(p->pg, names[i], "", value, sizeof(value));
-		if (value[0] == '\0' ||
+		if (!postgres_user_command(p->pg, names[i], value,
+			sizeof(value)) ||
 		    !setting_is_default(setting_named(names[i]), p->settings) ||
 		    p->what.standby)
 			continue;

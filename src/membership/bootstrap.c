@@ -39,7 +39,6 @@
 #include "takeover/adopt.h"
 #include "takeover/look.h"
 #include "takeover/manager_account.h"
-#include "takeover/patroni.h"
 
 struct found {
 	struct bootstrap *bootstrap;
@@ -176,9 +175,8 @@ take_commands(struct found *f)
 	size_t i;
 
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		postgres_user_value(&f->pg, names[i], "", value,
-		    sizeof(value));
-		if (value[0] == '\0' || !setting_is_default(
+		if (!postgres_user_command(&f->pg, names[i], value,
+		    sizeof(value)) || !setting_is_default(
 		    setting_named(names[i]), &f->settings))
 			continue;
 		taken = f->settings;
@@ -245,20 +243,6 @@ look_at_data(struct found *f)
 }
 
 static void
-keep_patronis_slots(struct found *f)
-{
-	json_t *dynamic = patroni_dynamic(f->conf.data_dir);
-
-	if (!f->source.copy_slots_given &&
-	    patroni_keeps_logical_slot(dynamic, NULL)) {
-		f->settings.copy_logical_slots = true;
-		finding_note(&f->look, SETTING_COPY_SLOTS " will be on, because "
-		    "Patroni keeps a logical slot. " COPY_SLOTS_EFFECTS);
-	}
-	json_decref(dynamic);
-}
-
-static void
 look_at_settings(struct found *f)
 {
 	char errmsg[ERRMSG_MAX];
@@ -271,7 +255,6 @@ look_at_settings(struct found *f)
 	if (f->adopt && !f->source.observe)
 		tls_in_use_adopt_primary(&f->pg, f->source.sslmode_given,
 		    &f->settings.tls, &f->look);
-	keep_patronis_slots(f);
 	f->pg.tls = f->settings.tls;
 	if (f->settings.server_certificates &&
 	    f->settings.tls.rootcert[0] == '\0' &&
@@ -403,8 +386,11 @@ make_data(struct found *f)
 	/* Whoever its users let in, the agent has a role of its own. */
 	if (postgres_make_agent_role(&f->pg, true, f->errmsg) != 0)
 		return -1;
-	return postgres_take_over(&f->pg, false, changes, sizeof(changes),
-	    f->errmsg);
+	if (postgres_take_over(&f->pg, false, changes, sizeof(changes),
+	    f->errmsg) != 0)
+		return -1;
+	return f->packaged || (f->made_data && f->until[0] == '\0') ?
+	    postgres_set_up_new(&f->pg, f->errmsg) : 0;
 }
 
 /* With a CA in the first entry, PostgreSQL offers TLS from its first start. */

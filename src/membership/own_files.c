@@ -30,7 +30,8 @@ static const struct {
 	    "@(state|programs).+([0-9])|incarnation|events|outages|last_"
 	    "service|member_"
 	    "hosts|wal_position|kill_time|"
-	    "collations|server.pem|@(replication_root|server_ca).crt|@(alarm|manager).json|@"
+	    "collations|server.pem|@(replication_root|server_ca).crt|@(alarm|"
+	    "manager).json|@"
 	    "(ran|slot|postgresql.auto.conf).before-failoverd|"
 	    "@(defaults|kept|kept.auto|owned|pg_hba|pg_ident|rewind|shielded|"
 	    "way_in).conf" },

@@ -47,7 +47,8 @@ postgres_tls_root(const struct postgres *pg, bool copying,
 		return path;
 	}
 	if (pg->tls.mode == SSLMODE_PREFER)
-		return replication_tls_mode(&pg->tls) == SSLMODE_PREFER ? "" :
+		return replication_tls_mode(&pg->tls) == SSLMODE_PREFER ?
+		    "" :
 		    TLS_NO_FILE;
 	if (postgres_tls_in_data_dir(pg, pg->tls.rootcert) == NULL)
 		return pg->tls.rootcert;

@@ -164,7 +164,7 @@ patroni_keeps_logical_slot(const json_t *dynamic, const char *name)
 
 	json_object_foreach(patroni_permanent_slots(dynamic), key, slot)
 		if (json_object_get(slot, "plugin") != NULL &&
-		    (name == NULL || strcmp(key, name) == 0))
+		    strcmp(key, name) == 0)
 			return true;
 	return false;
 }

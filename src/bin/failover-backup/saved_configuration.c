@@ -516,8 +516,15 @@ stop_archiving(struct backup_run *run, json_t *notes)
 	const bool archives = json_text(run->request.settings,
 				  "archive_command")[0] != '\0';
 	char value[16];
+	bool keeps_mode;
 
-	for (size_t i = archives ? 1 : 0; i < COUNT_OF(settings); i++) {
+	postgres_user_value(&run->pg, "archive_command", "", value,
+	    sizeof(value));
+	keeps_mode = archives ||
+	    (strcmp(value, NO_ARCHIVE) == 0 &&
+		!postgres_user_command(&run->pg, "archive_library", value,
+		    sizeof(value)));
+	for (size_t i = keeps_mode ? 1 : 0; i < COUNT_OF(settings); i++) {
 		postgres_user_value(&run->pg, settings[i].name, "", value,
 		    sizeof(value));
 		if (value[0] == '\0' || postgres_boolean(value) == 0)

@@ -381,7 +381,7 @@ verb_look(struct backup_run *run)
 		json_decref(nodes);
 		return NULL;
 	}
-	postgres_user_value(&run->pg, "archive_command", "", own, sizeof(own));
+	postgres_user_command(&run->pg, "archive_command", own, sizeof(own));
 	if (json_text(json_object_get(run->cluster, "settings"),
 		"archive_command")[0] != '\0')
 		snprintf(own, sizeof(own), "%s",

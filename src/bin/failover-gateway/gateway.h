@@ -230,8 +230,8 @@ const char *pgbouncer_cell(int row, const char *column);
 /* ---- pool_roles.c ---- */
 #define POOL_USERS_FILE "users.txt"
 #define POOL_HBA_FILE	"hba.conf"
-/* Takes the roles to serve, an object with the verifier of each. */
-void pool_roles_take(json_t *users);
+/* Takes the roles to serve and their rules from what the primary has sent. */
+void pool_roles_take(const json_t *given);
 /* Writes the two files.  Call it whenever PgBouncer is about to read them. */
 int pool_roles_write(const struct gateway *g, bool is_running, char *errmsg);
 void pool_roles_end_sessions(struct gateway *g, bool can_kill_clients);

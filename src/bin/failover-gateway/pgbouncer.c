@@ -332,7 +332,7 @@ pgbouncer_take(struct gateway *g, const json_t *given)
 {
 	char *whole = json_dumps(given, 0), *errmsg = pool.file_error;
 
-	pool_roles_take(json_object_get(given, "users"));
+	pool_roles_take(given);
 	pool.wait_s = json_number_of(given, "pause_max_ms") / 1000 + 90;
 	/* An agent of version 0.3.0 sends neither of these marks. */
 	if (has_changed(given, "tls_mark") ||
@@ -488,11 +488,13 @@ is_serving(struct gateway *g, char *errmsg)
 		haproxy_keep_front(g);
 	if (haproxy_front.error[0] != '\0')
 		fail(errmsg, "%s", haproxy_front.error);
-	if (g->conf.pool_require_tls &&
+	if ((g->conf.pool_require_tls ||
+		json_is_array(json_object_get(pool.given, "clear_rules"))) &&
 	    json_text(pool.given, "certificate")[0] == '\0')
 		fail(errmsg,
-		    "its pool admits nobody, because pool_require_tls needs "
-		    "the setting server_certificates");
+		    "its pool rejects clients that must use TLS, because the "
+		    "setting "
+		    "server_certificates is off");
 	return true;
 }
 

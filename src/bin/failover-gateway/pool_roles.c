@@ -22,6 +22,8 @@
 #define MD5_LEN 16
 
 static json_t *served; /* the verifier of each role */
+/* If pg_hba.conf demands TLS, this is the array of its rules for other clients. */
+static json_t *clear_rules;
 
 static bool
 is_former(const char *role)
@@ -32,11 +34,14 @@ is_former(const char *role)
 
 /* An agent of version 0.3.0 passes on whatever a role has stored. */
 void
-pool_roles_take(json_t *users)
+pool_roles_take(const json_t *given)
 {
+	json_t *users = json_object_get(given, "users");
 	const char *name;
 	json_t *verifier;
 
+	json_decref(clear_rules);
+	clear_rules = json_incref(json_object_get(given, "clear_rules"));
 	json_decref(served);
 	served = json_object();
 	json_object_foreach(users, name, verifier) {
@@ -86,12 +91,41 @@ users_text(int known_count, const char *hash)
 	return text_finish(&out, NULL);
 }
 
+static void
+add_clear_rule(struct text_buffer *out, const json_t *rule, const char *network,
+    int len)
+{
+	json_t *database, *role;
+	size_t i, j;
+
+	json_array_foreach(json_object_get(rule, "databases"), i, database)
+		json_array_foreach(json_object_get(rule, "roles"), j, role) {
+			const char *name = json_string_value(database);
+
+			if (name == NULL ||
+			    json_object_get(served, json_string_value(role)) ==
+				NULL)
+				continue;
+			text_add(out, "hostnossl ");
+			if (strcmp(name, "all") == 0 ||
+			    strcmp(name, "sameuser") == 0)
+				text_add(out, "%s ", name);
+			else
+				add_quoted(out, name, ' ');
+			add_quoted(out, json_string_value(role), ' ');
+			text_add(out, "%.*s %s\n", len, network,
+			    json_flag(rule, "admits") ? "scram-sha-256" :
+							"reject");
+		}
+}
+
 static char *
 hba_text(const struct gateway_conf *conf)
 {
 	struct text_buffer out = { 0 };
 	const char *name;
-	json_t *verifier;
+	json_t *verifier, *rule;
+	size_t i;
 	int len;
 
 	text_add(&out, "# failover-gateway wrote this.\n");
@@ -100,8 +134,13 @@ hba_text(const struct gateway_conf *conf)
 
 		if (left == 0)
 			break;
+		if (!conf->pool_require_tls)
+			json_array_foreach(clear_rules, i, rule)
+				add_clear_rule(&out, rule, network, len);
 		text_add(&out, "%s all ",
-		    conf->pool_require_tls ? "hostssl" : "host");
+		    conf->pool_require_tls || json_is_array(clear_rules) ?
+			"hostssl" :
+			"host");
 		json_object_foreach(served, name, verifier)
 			add_quoted(&out, name, --left > 0 ? ',' : ' ');
 		text_add(&out, "%.*s scram-sha-256\n", len, network);

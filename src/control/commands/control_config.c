@@ -360,9 +360,6 @@ control_config_set(struct request *r)
 	    !request_may_change(r, &(struct change){ .settings = &wanted }) ||
 	    awaits_level_of(r, &wanted))
 		return;
-	if (wanted.copy_logical_slots &&
-	    !r->local->state.settings.copy_logical_slots)
-		request_notice(r, "NOTICE: " COPY_SLOTS_EFFECTS);
 	if (config_set_read(r->args).dry_run) {
 		json_t *changes = changes_json(&r->local->state.settings, &wanted);
 

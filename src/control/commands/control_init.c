@@ -273,8 +273,6 @@ control_init(struct request *r)
 	struct found_source source = { .until = until,
 		.sslmode_given = json_object_get(given, SETTING_SSLMODE) !=
 		    NULL,
-		.copy_slots_given = json_object_get(given,
-					SETTING_COPY_SLOTS) != NULL,
 		.observe = request_flag_arg(r, "observe") };
 	struct settings settings;
 	char errmsg[ERRMSG_MAX];

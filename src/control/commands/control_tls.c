@@ -178,7 +178,7 @@ control_rotate_server_ca(struct request *r)
 	else if (!state->settings.server_certificates)
 		control_server_ca(r);
 	else if (replication_tls_strength(&state->settings.tls) >=
-	    SSLMODE_VERIFY_CA &&
+		SSLMODE_VERIFY_CA &&
 	    !replication_tls_uses_server_ca(&state->settings.tls))
 		request_refuse(r,
 		    "First run failoverctl config set " SETTING_SSLMODE

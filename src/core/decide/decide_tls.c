@@ -19,9 +19,11 @@ find_offer(const struct facts *f, const struct member **weakest)
 
 	for (uint32_t i = 0; i < f->state->member_count; i++) {
 		const struct member *member = &f->state->members[i];
-		const struct hearing *hearing = view_of(f->in->view, member->id);
-		unsigned own = RULE_OFF("tls-stays-in-silence") ? SSLMODE_PREFER :
-								  stored;
+		const struct hearing *hearing = view_of(f->in->view,
+		    member->id);
+		unsigned own = RULE_OFF("tls-stays-in-silence") ?
+		    SSLMODE_PREFER :
+		    stored;
 
 		/* A node that is being cloned has no server yet. */
 		if (member->phase != MEMBER_READY &&

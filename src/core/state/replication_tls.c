@@ -33,7 +33,8 @@ replication_tls_read(struct state *state)
 	(void)section_find(&state->sections, SECTION_SECRETS, SERVER_CA_ROW,
 	    &row);
 	memset(tls->ca, 0, sizeof(tls->ca));
-	shorten_copy(tls->ca, sizeof(tls->ca), server_ca_public_part(row.value));
+	shorten_copy(tls->ca, sizeof(tls->ca),
+	    server_ca_public_part(row.value));
 }
 
 bool

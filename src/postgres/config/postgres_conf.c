@@ -320,6 +320,44 @@ take_files(const struct postgres *pg, struct changes *changes)
 	    take_auto_conf, files.auto_before);
 }
 
+/* The lines come first, so that any setting of the user's overrides them. */
+static int
+put_first_settings(void *arg, const char *text, struct text_buffer *out)
+{
+	const struct postgres *pg = ((struct changes *)arg)->pg;
+	char value[16];
+
+	text_add(out, "# With these, logical replication and backups need no "
+	    "restart later.\nwal_level = logical\n");
+	if (!postgres_user_value(pg, "archive_mode", "", value, sizeof(value)) &&
+	    !postgres_user_value(pg, "archive_library", "", value, sizeof(value)) &&
+	    !postgres_user_value(pg, "archive_command", "", value, sizeof(value)))
+		text_add(out, "archive_mode = on\n"
+		    "archive_command = '" NO_ARCHIVE "'\t# This keeps no WAL.\n");
+	text_add(out, "\n%s", text != NULL ? text : "");
+	return 0;
+}
+
+int
+postgres_set_up_new(const struct postgres *pg, char *errmsg)
+{
+	const struct user_files files = user_files_of(pg);
+	struct changes list = { .patience_ms = FILE_PATIENTLY_MS, .pg = pg,
+	    .errmsg = errmsg };
+
+	return change_file(&list, files.config, put_first_settings, NULL);
+}
+
+bool
+postgres_user_command(const struct postgres *pg, const char *name, char *value,
+    size_t size)
+{
+	postgres_user_value(pg, name, "", value, size);
+	if (strcmp(value, NO_ARCHIVE) == 0)
+		value[0] = '\0';
+	return value[0] != '\0';
+}
+
 int
 postgres_take_over(const struct postgres *pg, bool dry_run, char *changes,
     size_t changes_size, char *errmsg)

@@ -350,30 +350,37 @@ syncs_logical_slots(const struct postgres *pg)
 	return pg->major >= 17 && strcasecmp(level, "logical") == 0;
 }
 
+/* PostgreSQL's own copies need feedback, whatever the user has set. */
+static bool
+needs_feedback(const struct postgres *pg, const struct postgres_owned *owned)
+{
+	char value[16];
+
+	if (syncs_logical_slots(pg))
+		return true;
+	postgres_user_value(pg, "hot_standby_feedback", "on", value,
+	    sizeof(value));
+	return owned->apply_delay_ms == 0 &&
+	    (owned->copies_slots == SWITCH_ON ||
+		(owned->copies_slots == SWITCH_AUTO &&
+		    postgres_boolean(value) == 1));
+}
+
 static void
 put_logical(struct text_buffer *out, const struct postgres *pg,
     const struct postgres_owned *owned)
 {
-	if (!syncs_logical_slots(pg)) {
-		if (owned->copies_slots && owned->apply_delay_ms == 0)
-			text_add(out,
-			    "\n# The copies of logical slots need this.\n"
-			    "hot_standby_feedback = on\n");
-		/* A lowered wal_level takes effect only with a restart. */
-		if (pg->major >= 19 ||
-		    (pg->major >= 17 && control_file_is_logical(pg->data_dir)))
-			postgres_put_setting(out, "synchronized_standby_slots",
-			    owned->synchronized_slots);
-		return;
-	}
-	text_add(out,
-	    "\n"
-	    "# Standbys keep a copy of logical slots with failover = true.\n"
-	    "# Consumers get only WAL that the synchronous standbys have.\n"
-	    "sync_replication_slots = on\n"
-	    "hot_standby_feedback = on\n");
-	postgres_put_setting(out, "synchronized_standby_slots",
-	    owned->synchronized_slots);
+	if (owned->has_logical_slots && needs_feedback(pg, owned))
+		text_add(out,
+		    "\n# The copies of logical slots need this.\n"
+		    "hot_standby_feedback = on\n%s",
+		    syncs_logical_slots(pg) ? "sync_replication_slots = on\n" :
+					      "");
+	/* A lowered wal_level takes effect only with a restart. */
+	if (syncs_logical_slots(pg) || pg->major >= 19 ||
+	    (pg->major >= 17 && control_file_is_logical(pg->data_dir)))
+		postgres_put_setting(out, "synchronized_standby_slots",
+		    owned->synchronized_slots);
 }
 
 static int

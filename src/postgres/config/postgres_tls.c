@@ -28,14 +28,16 @@ json_t *
 replication_tls_json(const struct replication_tls *tls)
 {
 	return json_pack("{s:s,s:o,s:i}", "sslmode", sslmode_name(tls->mode),
-	    "sslrootcert", control_text(tls->rootcert), "offered", tls->offered);
+	    "sslrootcert", control_text(tls->rootcert), "offered",
+	    tls->offered);
 }
 
 struct replication_tls
 replication_tls_from_json(const json_t *object)
 {
-	struct replication_tls tls = { .offered =
-	    (uint8_t)json_number_of(object, "offered") };
+	struct replication_tls tls = {
+		.offered = (uint8_t)json_number_of(object, "offered")
+	};
 	char errmsg[ERRMSG_MAX];
 
 	(void)replication_tls_set(&tls, SETTING_SSLMODE,

@@ -41,6 +41,12 @@ void logical_save_names(const struct postgres *pg,
     const struct logical_list *list);
 void logical_load_names(const struct postgres *pg, struct logical_list *list);
 
+/* ---- logical_failover.c ---- */
+
+/* Gives one of a primary's slots failover = true, and writes round->event. */
+void logical_set_failover(struct logical_round *round,
+    const struct logical_list *slots);
+
 /* ---- logical_marks.c ---- */
 
 /* Writes the mark in a slot's directory, or only renews its time. */

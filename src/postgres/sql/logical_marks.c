@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "core/texts.h"
 #include "lib/clock.h"
@@ -71,6 +72,18 @@ is_logical(const char *directory)
 	return file_read_head(PATH_JOIN(directory, "state"), state,
 		   sizeof(state)) >= STATE_AT_DATABASE + 4 &&
 	    memcmp(state + STATE_AT_DATABASE, "\0\0\0", 4) != 0;
+}
+
+bool
+logical_has_slots(const struct postgres *pg)
+{
+	struct walk walk = directory_walk(pg->data_dir, SLOT_DIRECTORIES, NULL);
+	bool has = access(MARKER_PATH(pg->state_dir, MARKER_SLOT_NAMES),
+		       F_OK) == 0;
+
+	while (walk_next(&walk))
+		has = has || is_logical(walk.path);
+	return has;
 }
 
 /* PostgreSQL removes a directory NAME.tmp when it starts. */

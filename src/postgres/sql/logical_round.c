@@ -28,7 +28,7 @@
 
 struct local_facts {
 	struct logical_list slots;
-	bool is_logical, is_recent;
+	bool is_logical, is_recent, sends_feedback;
 	long free_slots;
 	lsn_t replayed;
 };
@@ -69,7 +69,8 @@ read_local(struct logical_round *round, struct local_facts *facts, char *errmsg)
 		return -1;
 	row = sql_query_within(round->local,
 	    "SELECT current_setting('wal_level'), pg_last_wal_replay_lsn(),"
-	    " current_setting('max_replication_slots')::int - count(*)"
+	    " current_setting('max_replication_slots')::int - count(*),"
+	    " current_setting('hot_standby_feedback')::bool"
 	    " FROM pg_get_replication_slots()",
 	    NULL, LOGICAL_QUERY_MS, errmsg);
 	if (row == NULL)
@@ -79,6 +80,7 @@ read_local(struct logical_round *round, struct local_facts *facts, char *errmsg)
 	    slot_version_can_copy((uint32_t)PQserverVersion(round->local));
 	(void)lsn_parse(PQgetvalue(row, 0, 1), &facts->replayed);
 	facts->free_slots = strtol(PQgetvalue(row, 0, 2), NULL, 10);
+	facts->sends_feedback = PQgetvalue(row, 0, 3)[0] == 't';
 	PQclear(row);
 	return 0;
 }
@@ -299,6 +301,8 @@ ask_for_copy(struct logical_round *round, const struct local_facts *facts,
 	if (!facts->is_recent)
 		return "copies need a minor version of PostgreSQL from May "
 		       "2025 or later";
+	if (!facts->sends_feedback)
+		return "hot_standby_feedback is off on the standby";
 	if (facts->free_slots <= 0)
 		return "max_replication_slots is too low on the standby";
 	if (!logical_has_wal(&round->pg, original->position.restart,
@@ -443,6 +447,8 @@ run_on_primary(struct logical_round *round, const struct local_facts *facts)
 		    ahead->names);
 		round->ahead_ms = clock_wall_us() / 1000;
 	}
+	if (round->sets_failover && facts->is_logical)
+		logical_set_failover(round, &facts->slots);
 }
 
 /* ---- either ---- */
@@ -464,6 +470,7 @@ logical_run_round(struct logical_round *round)
 	}
 	memset(&round->report, 0, sizeof(round->report));
 	round->has_compared = round->awaits_consumers = false;
+	round->event[0] = '\0';
 	round->lost_ms = logical_load_harm(&round->pg, MARKER_SLOTS_LOST,
 	    &round->report.lost);
 	round->ahead_ms = logical_load_harm(&round->pg, MARKER_SLOTS_AHEAD,
@@ -480,6 +487,7 @@ logical_run_round(struct logical_round *round)
 		round->report = before;
 		round->report.wants_restart = round->has_compared = false;
 	}
+	round->has_slots = logical_has_slots(&round->pg);
 	if (result != 0 || round->is_idle)
 		disconnect(&round->local);
 	leave_users_database(&round->local);

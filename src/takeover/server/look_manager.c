@@ -115,9 +115,7 @@ look_at_permanent_slots(const json_t *dynamic, struct findings *look)
 	json_object_foreach(patroni_permanent_slots(dynamic), name, slot)
 		if (patroni_keeps_logical_slot(dynamic, name))
 			finding_warn(look,
-			    "With " SETTING_COPY_SLOTS
-			    "=on, it gets a new copy once the primary is "
-			    "adopted.",
+			    "It gets a new copy once the primary is adopted.",
 			    "an adopted standby drops its copy of Patroni's "
 			    "permanent logical slot \"%.64s\"",
 			    name);

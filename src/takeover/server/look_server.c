@@ -153,15 +153,6 @@ old_transaction(struct findings *look, const char *const column[4])
 	    column[1], column[2], column[0]);
 }
 
-static void
-logical_slot(struct findings *look, const char *const column[4])
-{
-	finding_warn(look, "See failover-logical(7).",
-	    "the logical slot \"%.64s\" will be lost in a failover "
-	    "unless " SETTING_COPY_SLOTS " is on",
-	    column[0]);
-}
-
 /*
  * Notes that failoverd will limit max_slot_wal_keep_size.  No explicit setting
  * is overridden, but the user may rely on the unlimited default to protect
@@ -293,11 +284,6 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 	    "pg_catalog.pg_backend_pid() AND xact_start < pg_catalog.now() - "
 	    "'5min'::interval ORDER BY xact_start LIMIT 3",
 	    old_transaction, look);
-	each_row(conn,
-	    "SELECT slot_name FROM pg_catalog.pg_replication_slots "
-	    "s WHERE slot_type = 'logical' AND NOT temporary AND "
-	    "NOT " PROBE_SQL_SLOT_IS_COPIED,
-	    logical_slot, look);
 	each_row(conn,
 	    "SELECT setting FROM pg_show_all_settings() WHERE name = "
 	    "'max_slot_wal_keep_size' AND source = 'default' AND EXISTS "

@@ -748,7 +748,8 @@ confirm_off(struct cli *cli, const json_t *repository, bool last,
 	    "%s will receive no more backups or WAL; its contents are kept.%s "
 	    "%s",
 	    json_text(json_object_get(repository, "setup"), "place"),
-	    last ? " Resetting archive_mode needs a rolling restart, with the "
+	    last ? " If archive_mode was off before, resetting it needs a "
+		   "rolling restart, with the "
 		   "primary last." :
 		   "",
 	    dry_run ? "Nothing was changed." : "Continue?");
