@@ -513,7 +513,7 @@ struct report_sorting {
 	bool is_unchecked;	/* A new postmaster's are being read. */
 };
 
-/* What the node's PostgreSQL offers to other members; see replication_tls.h. */
+/* What the node's PostgreSQL offers to other members; see offered_tls.h. */
 struct report_tls {
 	uint8_t mode;		/* enum sslmode */
 	bool is_unknown;	/* It is down, or its certificate is changing. */

@@ -176,7 +176,7 @@ struct replication_tls {
 	/* root certificate file; "" = libpq's default */
 	char rootcert[ROOTCERT_MAX_LEN + 1];
 	bool is_given; /* Without this, "prefer" stands for "auto". */
-	/* The rest comes from the sections; see replication_tls.h. */
+	/* The rest comes from the sections; see offered_tls.h. */
 	uint8_t offered; /* the strictest enum sslmode that all members serve */
 	char ca[1024];	 /* the certificate of the server CA, or "" */
 };

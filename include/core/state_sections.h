@@ -32,7 +32,7 @@ enum section_tag {
 	SECTION_REMEDIES,	/* see remedy.h */
 	SECTION_WINDOW,		/* see window_rule.h */
 	SECTION_CLONE_SOURCES,	/* see clone_options.h */
-	SECTION_OFFERED_TLS,	/* see replication_tls.h */
+	SECTION_OFFERED_TLS,	/* see offered_tls.h */
 	SECTION_COUNT
 };
 

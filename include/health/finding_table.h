@@ -140,8 +140,8 @@ enum finding_judge {
 	    "a list is longer, or there are more slots or databases, than " \
 	    "failoverd handles") \
 	X(SERVER_CERTIFICATE, "server_certificate", NODE, WARNING, "", \
-	    "PostgreSQL's certificate expires soon, or is not the cluster's " \
-	    "although server_certificates is on") \
+	    "PostgreSQL offers no TLS, or its certificate expires soon, or is " \
+	    "not the cluster's although server_certificates is on") \
 	X(SERVER_NAME, "server_name", NODE, WARNING, "", \
 	    "PostgreSQL's certificate lacks a name that applications use") \
 	X(SUBSCRIPTIONS, "subscriptions", NODE, WARNING, "", \

@@ -10,7 +10,7 @@
 #ifndef FAILOVERD_SERVER_CA_H
 #define FAILOVERD_SERVER_CA_H
 
-#include "core/replication_tls.h"
+#include "core/offered_tls.h"
 #include "core/state.h"
 #include "net/tls.h"
 

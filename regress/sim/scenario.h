@@ -54,6 +54,7 @@
 	X(candidate_dies_open) X(promoted_again) X(follower_behind)	\
 	X(long_replay)							\
 	/* scenario_durability.c */					\
+	X(tls_outlasts_failures) \
 	X(three_keep_two_copies) X(two_go_alone) X(maintenance_is_needed) \
 	X(five_lose_two) X(five_ask_less) X(remote_then_local)		\
 	X(alone_is_not_stopped) X(unheard_is_second_copy)		\

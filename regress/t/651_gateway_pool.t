@@ -59,7 +59,6 @@ $t->order('config', 'set', 'pool_roles=app', '--yes');
 
 # --- TLS --------------------------------------------------------------------
 
-$t->order('config', 'set', 'server_certificates=on', '--yes');
 $t->put($t->scratch('ca.crt'), $t->order('server-ca'));
 my $verify = 'sslmode=verify-full sslrootcert=' . $t->scratch('ca.crt');
 ok($t->wait_until(sub { slurp($t->path('app/pgbouncer.ini')) =~ /sslmode = verify-full/ },
@@ -68,6 +67,30 @@ ok($t->gets(qr/^t$/, 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()',
     "$verify port=$_"), "clients verify port $_") for 5432 .. 5434;
 like($t->query('SELECT 1', "$verify host=$_ hostaddr=127.0.0.1"), qr/does not match host name/,
     "the gateway cannot pose as $_") for 'n1', '127.0.0.86';
+
+# Each case has rules that come first, and what becomes of clients without TLS.
+my $rules = slurp($t->primary_node->data_dir . '/pg_hba.conf');
+my $scram = 'scram-sha-256';
+for ([ "hostssl all app all $scram\nhostnossl all app all reject", 0, 0 ],
+    [ "hostnossl \"my shop\" +app 10.77.0.0 255.255.0.0 reject", 1, 0 ],
+    [ "host \"my shop\" app 10.77.0.0/16 $scram\nhostssl all all all $scram\n"
+	. 'host all app all reject', 0, 1 ],
+    [ 'hostnossl all app 10.78.0.0/16 reject', 1, 1 ]) {
+	my ($first, @admits) = @$_;
+
+	$t->put($t->primary_node->data_dir . '/pg_hba.conf', "$first\n", $rules);
+	$t->order('reload');
+	for my $database ('postgres', 'my shop') {
+		ok($t->gets(shift @admits ? qr/^1$/ : GatewayTest::NOT_SERVED, 'SELECT 1',
+		    "dbname='$database' sslmode=disable"),
+		    "the pool obeys, for $database: " . $first =~ tr/\n/;/r);
+	}
+	is($t->query('SELECT 1', "dbname='my shop' sslmode=require"), 1, '... and admits TLS');
+}
+$t->scram_sql('REVOKE CONNECT ON DATABASE "my shop" FROM PUBLIC');
+ok($t->gets(qr/FATAL|ERROR|timeout/, 'SELECT 1', "dbname='my shop' connect_timeout=2"),
+    "the pool's open connections do not outlast REVOKE CONNECT");
+$t->scram_sql('DROP DATABASE "my shop" WITH (FORCE)');
 
 # --- Planned work -----------------------------------------------------------
 

@@ -1,6 +1,5 @@
-# 750: a consumer of a slot with failover = true gets no commit that still waits
-# for a standby.  The cluster is not healthy while a standby lacks a slot's copy.
-# A slot that once had failover = true is copied like any other.
+# 750: a consumer gets no commit that still waits for a standby, however its slot
+# was made.  The cluster is not healthy while a standby lacks a slot's copy.
 #
 # Group: operations
 # With: 18
@@ -53,7 +52,9 @@ sub is_held_back
 $t->sql('CREATE TABLE orders (n int)', 'CREATE PUBLICATION p FOR TABLE orders');
 $t->start_outside;
 $t->outside('CREATE TABLE orders (n int)', "CREATE SUBSCRIPTION feed CONNECTION '"
-    . $t->conninfo . "' PUBLICATION p WITH (failover)");
+    . $t->conninfo . "' PUBLICATION p");
+ok($t->wait_until(sub { $t->command('events') =~ /failover = true for logical slot feed/ },
+    60, 'the event'), 'a plain slot gets failover = true');
 wait_while_reading();
 is($t->answer($_, "SELECT synced AND NOT temporary $slot"), 't',
     "when wait returns, $_ has the new slot") for $t->standbys;
@@ -70,20 +71,23 @@ subtest 'the standbys are down' => sub {
 	$t->wait_sync($first, $second) or die "no synchronous standbys\n";
 };
 
-subtest 'a slot that no longer has failover = true' => sub {
+subtest 'the user takes failover = true away' => sub {
+	$t->command(qw(config set copy_logical_slots=off));
 	$t->command(qw(switchover --yes));
 	$t->outside('ALTER SUBSCRIPTION feed DISABLE');
 	$t->wait_until(sub { $t->sql("SELECT active $slot") eq 'f' }, 60, 'the slot');
 	$t->outside(map { "ALTER SUBSCRIPTION feed $_" } 'SET (failover = false)', 'ENABLE');
-	is($t->sql("SELECT synced, failover $slot"), 't|f', 'it is still called synced');
-	$t->command(qw(config set copy_logical_slots=on));
 	$t->wait_finding('logical_slots') or die "no finding\n";
+	is($t->sql("SELECT failover $slot"), 'f', 'that stays while copies are off');
+	$t->wait_until(sub { $t->sql("SELECT active $slot") eq 't' }, 60, 'the subscriber');
+	$t->command(qw(config unset copy_logical_slots));
+	ok($t->wait_until(sub { $t->command('events') =~ /consumer must connect again/ },
+	    60, 'the event'), 'a slot that is in use is changed too');
 	wait_while_reading();
-	is($t->answer($_, "SELECT synced $slot"), 'f', "$_ has a copy") for $t->standbys;
 	$t->wait_copied;
 	$t->command(qw(switchover --yes));
 	$t->sql('INSERT INTO orders VALUES (2)');
-	ok($t->wait_until(sub { has_row(2) }, 60, 'the row'), 'which serves the subscriber');
+	ok($t->wait_until(sub { has_row(2) }, 60, 'the row'), 'and serves the subscriber');
 };
 
 subtest 'wal_level is lowered' => sub {

@@ -155,7 +155,8 @@ test_connections(void)
 		.slot = "" };
 	static struct postgres_child child;
 
-	pg.tls = (struct replication_tls){ SSLMODE_VERIFY_FULL, "it's" };
+	pg.tls = (struct replication_tls){ .mode = SSLMODE_VERIFY_FULL,
+		.rootcert = "it's" };
 	ok(postgres_rewind_child(&pg, "/copy", &copy, &child, errmsg) == 0 &&
 		has_argument(&child, "sslrootcert='/data/it\\'s'"),
 	    "a rewind verifies");
@@ -220,17 +221,23 @@ test_tried_first(void)
 		bool tried;
 		const char *name;
 	} changes[] = {
-		{ { SSLMODE_PREFER, "" }, { SSLMODE_REQUIRE, "" }, true,
+		{ { .mode = SSLMODE_PREFER, .rootcert = "" },
+		    { .mode = SSLMODE_REQUIRE, .rootcert = "" }, true,
 		    "a stricter mode" },
-		{ { SSLMODE_VERIFY_FULL, "a" }, { SSLMODE_VERIFY_CA, "b" },
-		    true, "another CA, even with a weaker mode" },
-		{ { SSLMODE_REQUIRE, "" }, { SSLMODE_REQUIRE, "a" }, true,
+		{ { .mode = SSLMODE_VERIFY_FULL, .rootcert = "a" },
+		    { .mode = SSLMODE_VERIFY_CA, .rootcert = "b" }, true,
+		    "another CA, even with a weaker mode" },
+		{ { .mode = SSLMODE_REQUIRE, .rootcert = "" },
+		    { .mode = SSLMODE_REQUIRE, .rootcert = "a" }, true,
 		    "a CA, which makes require verify" },
-		{ { SSLMODE_VERIFY_FULL, "a" }, { SSLMODE_VERIFY_CA, "a" },
-		    false, "a weaker mode" },
-		{ { SSLMODE_VERIFY_CA, "a" }, { SSLMODE_REQUIRE, "" }, false,
+		{ { .mode = SSLMODE_VERIFY_FULL, .rootcert = "a" },
+		    { .mode = SSLMODE_VERIFY_CA, .rootcert = "a" }, false,
+		    "a weaker mode" },
+		{ { .mode = SSLMODE_VERIFY_CA, .rootcert = "a" },
+		    { .mode = SSLMODE_REQUIRE, .rootcert = "" }, false,
 		    "require without a CA" },
-		{ { SSLMODE_PREFER, "" }, { SSLMODE_PREFER, "a" }, false,
+		{ { .mode = SSLMODE_PREFER, .rootcert = "" },
+		    { .mode = SSLMODE_PREFER, .rootcert = "a" }, false,
 		    "a CA that is not needed yet" },
 	};
 

@@ -205,7 +205,7 @@ test_next_change(void)
 	ok(settings_next_change(&lan, &cloud) == NULL,
 	    "there is no way to what is wrong");
 	cloud = lan;
-	cloud.tls = (struct replication_tls){ SSLMODE_VERIFY_CA, "root.crt" };
+	cloud.tls = (struct replication_tls){ .mode = SSLMODE_VERIFY_CA, .rootcert = "root.crt" };
 	is_text(settings_next_change(&lan, &cloud)->name, SETTING_SSLROOTCERT,
 	    "a stricter mode waits for its root certificate");
 	is_text(settings_next_change(&cloud, &lan)->name, SETTING_SSLMODE,

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/replication_tls.h"
+#include "core/offered_tls.h"
 #include "core/texts.h"
 #include "execute/logical_watch.h"
 #include "execute/member_address.h"

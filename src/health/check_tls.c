@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "checker.h"
-#include "core/replication_tls.h"
+#include "core/offered_tls.h"
 #include "core/shorten.h"
 #include "execute/server_certificate.h"
 #include "health/check_round.h"

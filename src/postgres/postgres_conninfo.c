@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/offered_tls.h"
 #include "core/quote.h"
-#include "core/replication_tls.h"
 #include "lib/fail.h"
 
 #define SAVED_ROOT "replication_root.crt"

@@ -1,4 +1,4 @@
-# LogicalTest.pm - a cluster with wal_level = logical, and consumers of its slots.
+# LogicalTest.pm - a cluster, and consumers of its logical slots.
 
 package LogicalTest;
 
@@ -19,9 +19,6 @@ sub up
 	my ($self, @args) = @_;
 
 	$self->SUPER::up(@args)->wait_healthy or die "not healthy\n";
-	$self->command(qw(config set wal_level=logical));
-	$self->command(qw(restart --rolling --yes));
-	$self->wait_healthy or die "not healthy\n";
 	return $self;
 }
 

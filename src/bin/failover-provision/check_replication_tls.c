@@ -8,7 +8,7 @@
 #include "job.h"
 
 #include "config.h"
-#include "core/replication_tls.h"
+#include "core/offered_tls.h"
 #include "core/typed.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"

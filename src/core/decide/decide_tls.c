@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
-#include "core/replication_tls.h"
+#include "core/offered_tls.h"
 #include "decide_internal.h"
 
 /* Returns the mode, and the member that keeps it from being stricter, if any. */

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
-#include "core/replication_tls.h"
+#include "core/offered_tls.h"
 #include "state_codec.h"
 #include "state_internal.h"
 

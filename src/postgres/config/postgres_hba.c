@@ -15,7 +15,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "core/replication_tls.h"
+#include "core/offered_tls.h"
 #include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "lib/fail.h"

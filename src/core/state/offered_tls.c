@@ -1,9 +1,9 @@
 /*
- * replication_tls.c - works out the TLS settings with which members connect.
+ * offered_tls.c - works out the TLS settings with which members connect.
  *
  * A mode or a root certificate that the user has set is never replaced.
  */
-#include "core/replication_tls.h"
+#include "core/offered_tls.h"
 
 #include <string.h>
 

@@ -1,13 +1,13 @@
 /*
- * replication_tls.h - what replication_sslmode means for the members' connections.
+ * offered_tls.h - what replication_sslmode means for the members' connections.
  *
  * Each member reports the strictest sslmode that its PostgreSQL can serve:
  * verify-full with a certificate of the server CA, and require with any other.
  * The coordinator stores the weakest of these in SECTION_OFFERED_TLS, because
  * any node may have to stream from any other.  That mode is what "auto" means.
  */
-#ifndef FAILOVERD_REPLICATION_TLS_H
-#define FAILOVERD_REPLICATION_TLS_H
+#ifndef FAILOVERD_OFFERED_TLS_H
+#define FAILOVERD_OFFERED_TLS_H
 
 #include "core/settings.h"
 
