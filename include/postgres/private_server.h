@@ -30,6 +30,11 @@ void private_server_add_options(struct arguments *args, json_t *settings);
 struct private_server {
 	const struct postgres *pg;
 	const char *config_file, *log;
+	/*
+	 * If this is set, the server's connections through libpq fail until that
+	 * directory has a RESTORED_SERVICE_FILE.
+	 */
+	const char *service_dir;
 	json_t *overrides; /* NULL, or settings for the command line */
 	/* In pg_upgrade's mode, not even a wraparound starts autovacuum. */
 	bool binary_upgrade;

@@ -136,13 +136,23 @@ step('a rehearsal in a directory with dot files', sub {
 step('the rehearsal', sub {
 	my $digest = $t->digest('n1');
 	my $said = $t->done('it succeeds', 'upgrade', '--to', $new, qw(--rehearse --node n2));
-	my ($psql) = $said =~ /(psql -h .*? postgres) Then/;
+	my ($psql) = $said =~ /(psql -h .*? postgres) /;
 	my (undef, $out, $err) = $t->run({ user => 1 }, 'sh', '-c', "/usr/lib/postgresql/$new/bin/"
 	    . qq{$psql -XAtq -c 'SHOW server_version_num' -c 'UPDATE large SET t = 1'}
 	    . q{ -c 'SELECT count(*) FROM large'});
 
 	like("$out$err", qr/\A$new\d{4}\n30000\n\z/, 'the copy has the new version and all rows');
 	is($t->digest($_), $digest, "a change of the copy does not reach $_") for 'n1', 'n2';
+
+	my ($socket, $port) = map { ($_->run_dir, $_->pg_port) } $t->node('n1');
+	my $reach = sub {
+		return join '', ($t->run({ user => 1 }, 'sh', '-c', "/usr/lib/postgresql/$new/bin/"
+		    . qq{$psql -XAtq -c 'CREATE EXTENSION IF NOT EXISTS dblink' -c "SELECT }
+		    . qq{dblink_connect('host=$socket port=$port dbname=postgres')"}))[1, 2];
+	};
+	like($reach->(), qr/allow-connections/, 'the copy cannot connect to the primary');
+	$t->run({ user => 1 }, 'sh', '-c', $said =~ /(echo '\[copy\]' >\S+)/ ? $1 : 'false');
+	like($reach->(), qr/^OK$/m, '... until the printed command is run');
 	$t->refused('an upgrade beside it', qr/n2: the copy of an earlier rehearsal.*--cancel/, @upgrade);
 	like($t->done('it is cancelled', qw(upgrade --cancel)), qr/on n2 was removed/, '... and named');
 	ok(!-e $t->node('n2')->data_dir . '.rehearsal', '... and gone');

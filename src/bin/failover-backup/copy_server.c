@@ -19,25 +19,6 @@
 #define STOP_MS		3600000
 #define AUTO_CONF_ASIDE COPY_AUTO_CONF ".restored"
 
-/*
- * Runs in the server's process.  With an undefined service, every connection that
- * the server makes through libpq fails, as for a foreign table or dblink.  Unlike a
- * change to the catalogs, that leaves no trace in a copy that is accepted.
- */
-static int
-prepare_server(const void *arg)
-{
-	const struct restored_copy *copy = arg;
-	const char *dir = copy->is_test ? copy->run->conf.state_dir :
-					  copy->place.dir;
-
-	if (setenv("PGSERVICEFILE", PATH_JOIN(dir, RESTORED_SERVICE_FILE), 1) !=
-		0 ||
-	    setenv("PGSERVICE", RESTORED_SERVICE, 1) != 0)
-		return -1;
-	return copy->covered != NULL ? copy_cover_tablespaces(copy) : 0;
-}
-
 int
 copy_start(struct restored_copy *copy)
 {
@@ -45,7 +26,11 @@ copy_start(struct restored_copy *copy)
 	const struct private_server server = { .pg = pg,
 		.config_file = PATH_JOIN(copy->place.dir, "postgresql.conf"),
 		.log = PATH_FORMAT("%s/" COPY_LOG, copy->place.dir),
-		.process.prepare = prepare_server,
+		.service_dir = copy->is_test ? copy->run->conf.state_dir :
+					       copy->place.dir,
+		.process.prepare = copy->covered != NULL ?
+		    copy_cover_tablespaces :
+		    NULL,
 		.process.arg = copy,
 		.waiting = copy_report_replay,
 		.arg = copy };

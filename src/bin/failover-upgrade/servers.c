@@ -205,6 +205,7 @@ server_start(struct upgrade_run *run, const struct cluster_pair *pair,
 	char file[PATH_BUFFER_SIZE], log[PATH_BUFFER_SIZE], reason[ERRMSG_MAX];
 	struct private_server server = { .pg = pg,
 		.config_file = file_of(pair, pg, "conf", file),
+		.service_dir = pair->dir,
 		.binary_upgrade = use == SERVER_LINKED,
 		.log = server_log(pair, pg, log) };
 	int result;

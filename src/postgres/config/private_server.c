@@ -23,6 +23,7 @@
 #include "lib/reason.h"
 #include "postgres/postgres_log_file.h"
 #include "postgres/postgres_obstacles.h"
+#include "postgres/postgres_restored.h"
 #include "postgres/postgres_session.h"
 #include "postgres/postgres_tls.h"
 
@@ -139,13 +140,24 @@ private_server_is_ready(const struct postgres *pg, pid_t pid)
 	    strtol(text, NULL, 10) == pid && strstr(text, "\nready ") != NULL;
 }
 
-/* postgres_fdw and dblink would send the caller's PGOPTIONS to other servers. */
+/*
+ * postgres_fdw and dblink would send the caller's PGOPTIONS to other servers.  With
+ * an undefined service they cannot connect at all.  Unlike a change to the catalogs,
+ * that leaves no trace in a copy that is accepted.
+ */
 static int
 prepare(const void *arg)
 {
-	const struct child_process *given = arg;
+	const struct private_server *server = arg;
+	const struct child_process *given = &server->process;
 
 	(void)unsetenv("PGOPTIONS");
+	if (server->service_dir != NULL &&
+	    (setenv("PGSERVICEFILE",
+		 PATH_JOIN(server->service_dir, RESTORED_SERVICE_FILE),
+		 1) != 0 ||
+		setenv("PGSERVICE", RESTORED_SERVICE, 1) != 0))
+		return -1;
 	return given->prepare != NULL ? given->prepare(given->arg) : 0;
 }
 
@@ -163,7 +175,7 @@ launch(struct private_server *server, char *errmsg)
 	private_server_add_options(&args, server->overrides);
 	process.argv = args.argv;
 	process.prepare = prepare;
-	process.arg = &server->process;
+	process.arg = server;
 	process.has_own_session = !process.dies_with_caller;
 	return child_spawn_logged(process, server->log, errmsg);
 }

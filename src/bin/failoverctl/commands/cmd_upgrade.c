@@ -13,6 +13,7 @@
 #include "../when_internal.h"
 #include "core/texts.h"
 #include "core/typed.h"
+#include "postgres/postgres_restored.h"
 #include "upgrade/upgrade_request.h"
 
 #define PAUSE_MAX_MS 86400000
@@ -110,7 +111,7 @@ print_rehearsal(struct cli *cli, const char *node, json_t *data)
 {
 	const json_t *copy = json_object_get(json_object_get(data, "nodes"),
 	    node);
-	char host[2 * CONF_PATH_MAX], user[256];
+	char host[2 * CONF_PATH_MAX], user[256], dir[4 * CONF_PATH_MAX];
 
 	upgrade_print_notes(stdout, data);
 	printf(
@@ -118,11 +119,15 @@ print_rehearsal(struct cli *cli, const char *node, json_t *data)
 	    "Try it there, as PostgreSQL's operating system user:\n"
 	    "  psql -h %s -p " REHEARSAL_PORT
 	    " -U %s postgres\n"
+	    "Its foreign tables and dblink reach other servers only after:\n"
+	    "  echo '[" RESTORED_SERVICE "]' >%s/" RESTORED_SERVICE_FILE
+	    "\n"
 	    "Then remove it:\n"
 	    "  failoverctl%s upgrade --cancel\n",
 	    json_text(copy, "to"), node, json_text(copy, "directory"),
 	    typed_quote(json_text(copy, "socket"), host, sizeof(host)),
 	    typed_quote(json_text(copy, "superuser"), user, sizeof(user)),
+	    typed_quote(json_text(copy, "directory"), dir, sizeof(dir)),
 	    cli->paste);
 }
 
