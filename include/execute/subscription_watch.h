@@ -1,10 +1,17 @@
 /*
- * subscription_watch.h - makes the subscriptions of this cluster synchronous.
+ * subscription_watch.h - makes the subscriptions of this cluster synchronous,
+ * and disables them after the rollback of an upgrade.
+ *
+ * They would connect as soon as the kept standby is promoted.  So it gets
+ * MARKER_SUBSCRIPTIONS, with which PostgreSQL starts without their workers and with
+ * the setting SUBSCRIPTIONS_HELD.  The marker goes once they are disabled.
  */
 #ifndef FAILOVERD_SUBSCRIPTION_WATCH_H
 #define FAILOVERD_SUBSCRIPTION_WATCH_H
 
 #include "execute/server.h"
+
+#define SUBSCRIPTIONS_HELD "failoverd.subscriptions_held"
 
 /* Initialize this by zeroing it and setting server, which must outlive it. */
 struct subscription_watch {

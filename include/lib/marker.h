@@ -39,6 +39,9 @@
 #define MARKER_SLOTS_LOST  "logical-slots-lost"
 #define MARKER_SLOTS_AHEAD "logical-slots-ahead"
 
+/* This one is described in subscription_watch.h. */
+#define MARKER_SUBSCRIPTIONS "subscriptions-held"
+
 /* Each of these names a temporary copy; see postgres_restored.h. */
 #define MARKER_REHEARSAL    "rehearsal"
 #define MARKER_RESTORE_COPY "restore"

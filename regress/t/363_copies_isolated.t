@@ -1,5 +1,6 @@
 # 363: no restored copy runs the original's jobs or reaches its other servers, until
-# the user runs what was printed.  A restore of a lost cluster changes none of that.
+# the user runs what was printed.  A restore of a lost cluster changes none of that,
+# but no subscription goes on after a restore.
 #
 # Group: backup
 # Needs: pgbackrest postgresql-15-cron
@@ -24,6 +25,7 @@ my ($psql) = sort { $b cmp $a } glob '/usr/lib/postgresql/*/bin/psql';
 my $write_table = "INSERT INTO far VALUES ('table')";
 my $write_dblink = "INSERT INTO near VALUES ('dblink')";
 my $has_cron = "SELECT count(*) FROM pg_stat_activity WHERE backend_type ~ 'cron'";
+my $subscribes = 'SELECT subenabled FROM pg_subscription';
 
 # Runs a script, and returns all that it prints.
 sub in
@@ -76,6 +78,8 @@ CREATE FUNCTION pass_on() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS \
 CREATE TRIGGER pass_on AFTER INSERT ON near FOR EACH ROW EXECUTE FUNCTION pass_on();
 END
 $t->sql('n1', 'ALTER DATABASE "closed one" ALLOW_CONNECTIONS false');
+$t->sql('n1', "CREATE SUBSCRIPTION feed CONNECTION 'host=$t->{scratch}' PUBLICATION p "
+    . 'WITH (connect = false)', 'ALTER SUBSCRIPTION feed ENABLE');
 is(writes($n1), 'dblink,table', 'the original writes there');
 ok(runs_jobs($n1), '... and runs its jobs');
 
@@ -84,6 +88,8 @@ subtest 'a copy beside the database' => sub {
 	    /echo '\[copy\]' >(\S+)/;
 
 	is($t->in_copy($has_cron), 0, 'it runs no jobs');
+	is($t->in_copy($subscribes), 'f', 'its subscription is disabled before it is accepted');
+	like($t->ctl_text('restore'), qr/subscriptions that were disabled/, '... with a note');
 	like($t->in_copy($_), qr/allow-connections/, "it refuses $_")
 	    for $write_table, $write_dblink;
 	is(arrived(), '', 'nothing has arrived');
@@ -132,11 +138,13 @@ subtest 'a new cluster while the original runs' => sub {
 	$copy->kill9('host');
 };
 
-subtest 'a lost cluster comes back whole' => sub {
+subtest 'a lost cluster comes back' => sub {
 	my $new = $t->bare_host('n7');
 
 	$n1->kill9('host');
-	is(($t->found($new, @source))[0], 0, 'it is restored');
+	like(join(' ', $t->found($new, @source)), qr/^0 .*Subscriptions were disabled \(1\)/,
+	    'it is restored');
+	is($new->psql($subscribes), 'f', 'its subscription is disabled');
 	is(writes($new), 'dblink,table', 'it writes to the other server');
 	ok(runs_jobs($new), '... and runs its jobs');
 };

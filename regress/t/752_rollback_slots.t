@@ -1,5 +1,6 @@
 # 752: no logical slot survives the rollback of a major upgrade, because its
-# consumer would skip commits.  The loss is announced and reported.
+# consumer would skip commits.  The loss is announced and reported.  For the same
+# reason, no subscription connects after it.
 #
 # Group: upgrade
 # Needs: root
@@ -33,6 +34,12 @@ $t->wait_until(sub {
 }, 120, 'the copies') or die "no copies\n";
 is($t->answer($kept, $names), 'copied synced', 'the standby has both slots');
 
+# The subscription needs no publisher to be enabled.
+$t->sql("CREATE SUBSCRIPTION feed CONNECTION 'host=$t->{scratch}' PUBLICATION p "
+    . 'WITH (connect = false)', 'ALTER SUBSCRIPTION feed ENABLE');
+my $subscribes = q{SELECT subenabled, current_setting('max_logical_replication_workers')
+    FROM pg_subscription};
+
 $t->command('upgrade', '--to', $UpgradeTest::new, '--keep', $kept, '--yes');
 is($t->sql($names), 'copied synced', 'the upgrade carries them');
 $t->wait_healthy(120) or die "not healthy\n";
@@ -41,10 +48,14 @@ like($t->command(qw(upgrade --rollback --accept-data-loss --yes)),
 is($t->primary, $kept, 'the kept standby is the primary');
 is($t->sql($names), '', 'and has neither');
 like($t->wait_finding('logical_slot_lost')->{text}, qr/copied, synced/, 'as status says');
+ok($t->wait_until(sub { $t->command('events') =~ /disabled\s+the\s+subscriptions/ }, 60,
+    'the event'), 'an event says that the subscription was disabled');
+is($t->sql($subscribes), 'f|0', '... in a server that could not run it');
 
 $t->sql("SELECT pg_create_logical_replication_slot('anew', 'test_decoding')");
 $t->wait_healthy(120) or die "not healthy\n";
 $t->command('restart', $kept, '--yes');
 is($t->sql($names), 'anew', 'a slot that is created afterwards survives a restart');
+is($t->sql($subscribes), 'f|4', 'after which subscriptions can run again');
 
 done_testing;

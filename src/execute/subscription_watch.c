@@ -14,7 +14,9 @@
 #include "core/texts.h"
 #include "lib/fail.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "postgres/postgres_agent_access.h"
+#include "postgres/postgres_isolate.h"
 
 #define LOOK_MS	 1000
 #define QUERY_MS 500
@@ -46,6 +48,17 @@
 	"   WHERE o.oid = s.oid OR o.oid::text = ANY (" SQL_CHANGED            \
 	"))"                                                                   \
 	" )" SQL_DUE " AND s.oid = $1::oid"
+
+/* The first column begins with HELD while the server runs no subscriptions. */
+#define HELD "held"
+#define SQL_LOOK                                                               \
+	"SELECT CASE WHEN current_setting('" SUBSCRIPTIONS_HELD                \
+	"', true) = 'on'"                                                      \
+	"  AND NOT pg_is_in_recovery() THEN (SELECT '" HELD                    \
+	"' || count(*)"                                                        \
+	"  FROM pg_subscription WHERE subenabled)"                             \
+	" ELSE string_agg(s.oid::text, ' ') END, current_database()" SQL_DUE   \
+	" AND NOT pg_is_in_recovery()"
 
 struct subscription_job {
 	struct subscription_watch *watch;
@@ -121,6 +134,37 @@ change_done(void *arg, const char *error)
 	server_note_cut_short(job->watch->server, text);
 }
 
+static int
+disable_run(void *arg, char *errmsg)
+{
+	struct subscription_job *job = arg;
+	PGconn *conn = postgres_connect_to(&job->pg,
+	    (struct sql_target){ .database = job->database }, errmsg);
+	const int result = sql_value(conn, ISOLATE_SQL_SUBSCRIPTIONS, NULL,
+	    job->changed, sizeof(job->changed), errmsg);
+
+	PQfinish(conn);
+	return result != 0 ?
+	    -1 :
+	    marker_remove(job->pg.state_dir, MARKER_SUBSCRIPTIONS, errmsg);
+}
+
+static void
+disable_done(void *arg, const char *error)
+{
+	struct subscription_job *job = arg;
+
+	if (job->watch->changes.error_is_new && error != NULL)
+		log_warning("act", "could not disable the subscriptions: %s",
+		    error);
+	if (job->changed[0] != '\0')
+		server_note_cut_short(job->watch->server,
+		    "has disabled the subscriptions, which would skip rows "
+		    "after the rollback; restart this node with \"failoverctl "
+		    "restart\", then drop each, empty its tables, and create "
+		    "it again");
+}
+
 /* While the same subscriptions are due, the attempts become rarer. */
 static void
 answered(void *arg, const char *error, int row_count, int column_count,
@@ -131,12 +175,16 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	struct subscription_job job = { .watch = watch,
 		.pg = watch->server->pg };
 	uint64_t hash;
+	bool is_held;
 
 	watch->is_asking = false;
 	watch->due = monotime_add_ms(local->now,
 	    error != NULL ? LOCKED_MS : LOOK_MS);
 	if (error != NULL || row_count != 1 || column_count != 2 ||
 	    rows[0] == NULL)
+		return;
+	is_held = strncmp(rows[0], HELD, strlen(HELD)) == 0;
+	if (!is_held && local->state.settings.durability == DURABILITY_ASYNC)
 		return;
 	hash = fnv_add_text(FNV_BEGIN, rows[0]);
 	if (hash != watch->tried)
@@ -149,7 +197,8 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	watch->retry_at = monotime_add_ms(local->now, watch->retry_ms);
 	shorten_copy(job.database, sizeof(job.database), rows[1]);
 	(void)background_try(local->loop, &watch->changes, WORKERS_INSPECT,
-	    change_run, change_done, &job, sizeof(job));
+	    is_held ? disable_run : change_run,
+	    is_held ? disable_done : change_done, &job, sizeof(job));
 }
 
 void
@@ -163,13 +212,12 @@ subscription_watch_turn(struct subscription_watch *watch)
 	    monotime_before(local->now, watch->due) ||
 	    state_phase(state) != REIGN_OPEN ||
 	    state_reign(state)->primary_id != local_self(local) ||
-	    state->settings.durability == DURABILITY_ASYNC ||
+	    (state->settings.durability == DURABILITY_ASYNC &&
+		state->upgrade.epoch == 0) ||
 	    state_open_upgrade(state) != NULL || server->probe == NULL ||
 	    !guarded_is_running(server) || !server->was_answering)
 		return;
 	watch->is_asking = true;
-	probe_command(server->probe,
-	    "SELECT string_agg(s.oid::text, ' '), current_database()" SQL_DUE
-	    " AND NOT pg_is_in_recovery()",
-	    0, NULL, QUERY_MS, answered, watch);
+	probe_command(server->probe, SQL_LOOK, 0, NULL, QUERY_MS, answered,
+	    watch);
 }

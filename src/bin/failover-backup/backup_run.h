@@ -157,8 +157,6 @@ int saved_write(struct backup_run *run);
  */
 int saved_install(struct backup_run *run, const struct postgres *pg,
     json_t *notes);
-/* Turns off background workers in that configuration, if it may start any. */
-int saved_stop_workers(struct backup_run *run, json_t *notes);
 
 /* ---- remote.c ---- */
 /*

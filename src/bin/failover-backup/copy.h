@@ -172,8 +172,8 @@ void copy_report_replay(void *arg);
 PGconn *copy_open_session(struct restored_copy *copy, const char *database,
     enum postgres_session kind);
 /*
- * Adds remarks to copy->notes about anything in the copy that could surprise
- * the user.
+ * Disables the copy's subscriptions, and adds remarks to copy->notes about that
+ * and anything else that could surprise the user.
  */
 int copy_inspect(struct restored_copy *copy);
 

@@ -5,6 +5,7 @@
 
 #include "copy.h"
 #include "postgres/postgres_agent_access.h"
+#include "postgres/postgres_isolate.h"
 
 PGconn *
 copy_open_session(struct restored_copy *copy, const char *database,
@@ -46,10 +47,9 @@ copy_inspect(struct restored_copy *copy)
 		{ "SELECT nullif(count(*), 0) FROM "
 		  "pg_catalog.pg_prepared_xacts",
 		    "prepared transactions that still hold their locks" },
-		{ "SELECT nullif(count(*), 0) FROM pg_catalog.pg_subscription "
-		  "WHERE subenabled",
-		    "subscriptions that would miss later changes if this copy "
-		    "is accepted as the new database" },
+		{ ISOLATE_SQL_SUBSCRIPTIONS,
+		    "subscriptions that were disabled, because they would skip "
+		    "rows" },
 	};
 	PGconn *conn = copy_open_session(copy, "", SESSION_MAINTENANCE);
 	int result = conn != NULL ? 0 : -1;

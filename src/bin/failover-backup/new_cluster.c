@@ -17,6 +17,7 @@
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "new_cluster.h"
+#include "postgres/postgres_isolate.h"
 
 /*
  * This many timeline numbers are skipped, because nodes of the lost cluster may
@@ -170,6 +171,19 @@ has_original(const struct backup_run *run)
 }
 
 static int
+isolate(struct restored_copy *copy, bool is_copy, json_t *notes)
+{
+	struct backup_run *run = copy->run;
+	PGconn *conn = copy_open_session(copy, "", SESSION_MAINTENANCE);
+	const bool done = isolate_subscriptions(conn, run->request.staging,
+			      notes, run->errmsg) == 0 &&
+	    (!is_copy || isolate_databases(conn, notes, run->errmsg) == 0);
+
+	PQfinish(conn);
+	return done ? 0 : -1;
+}
+
+static int
 mark_staging(struct backup_run *run)
 {
 	const char *path = PATH_JOIN(run->conf.data_dir, STAGING_FILE);
@@ -209,8 +223,7 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 		return -1;
 	}
 	is_copy = has_original(run);
-	if ((is_copy && new_cluster_isolate(&copy, notes) != 0) ||
-	    copy_stop(&copy) != 0 ||
+	if (isolate(&copy, is_copy, notes) != 0 || copy_stop(&copy) != 0 ||
 	    restored_note_history(&copy.place, &turn, run->errmsg) != 0 ||
 	    mark_staging(run) != 0)
 		return -1;
@@ -225,7 +238,7 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 		MESSAGE_SET(restore_summary, result, last_commit_us,
 		    copy.reached_us);
 	if (saved_install(run, &copy.place.pg, notes) != 0 ||
-	    (is_copy && saved_stop_workers(run, notes) != 0))
+	    (is_copy && isolate_workers(&run->pg, notes, run->errmsg) != 0))
 		return -1;
 	return raise_limits(run, notes);
 }

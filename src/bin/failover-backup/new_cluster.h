@@ -15,13 +15,6 @@ int new_cluster_check_tablespaces(const struct catalog *catalog,
 /* Starts PostgreSQL with the restored configuration, and stops it again. */
 json_t *verb_try_start(struct backup_run *run);
 
-/* ---- new_cluster_isolate.c ---- */
-/*
- * Turns off the subscriptions, foreign tables and dblink of a running copy, and
- * appends to notes how to turn them on again.
- */
-int new_cluster_isolate(struct restored_copy *copy, json_t *notes);
-
 /* ---- former_backups.c ---- */
 /*
  * Records the lost cluster's repositories in the data directory, with the

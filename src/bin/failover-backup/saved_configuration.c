@@ -7,7 +7,6 @@
  * The agent's secrets must never be saved.  The server CA comes encrypted.
  */
 #include <errno.h>
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +23,7 @@
 #include "net/server_ca.h"
 #include "postgres/postgres_access.h"
 #include "postgres/postgres_cluster_files.h"
+#include "postgres/postgres_isolate.h"
 
 #define PARTS	     "conf.d" /* Debian's include_dir */
 #define NAME_SIZE    32
@@ -462,85 +462,6 @@ set_node_values_aside(struct backup_run *run, const struct postgres *pg,
 	return errno == ENOENT ? 0 : file_fail(run->errmsg, "rename", path);
 }
 
-struct setting_off {
-	const char *name, *line;
-};
-
-static int
-put_without_setting(void *arg, const char *text, struct text_buffer *out)
-{
-	const struct setting_off *off = arg;
-
-	CONFIG_EACH_LINE(line, text)
-		if (strcasecmp(line.name, off->name) != 0)
-			postgres_put_line(out, &line);
-	text_add(out, "%s", off->line);
-	return 0;
-}
-
-/*
- * The setting is turned off in postgresql.conf, where `backup setup` and `config set`
- * can override it, and removed from the files that are read later.
- */
-static int
-turn_off(struct backup_run *run, struct setting_off off)
-{
-	const struct postgres *pg = &run->pg;
-	const char *const files[] = { pg->config_file,
-		PATH_JOIN(pg->data_dir, POSTGRES_CLUSTER_CONF),
-		PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF) };
-
-	for (size_t i = 0; i < COUNT_OF(files); i++, off.line = "")
-		if (access(files[i], F_OK) == 0 &&
-		    postgres_edit(files[i],
-			(struct config_edit){
-			    put_without_setting, &off, .at_once = true },
-			run->errmsg) < 0)
-			return -1;
-	return 0;
-}
-
-/*
- * The user's own archive_command or archive_library would push this cluster's
- * timeline to the archive of the original, whose restores would then follow it.  The
- * other two commands usually delete WAL there.
- */
-static int
-stop_archiving(struct backup_run *run, json_t *notes)
-{
-	static const struct setting_off settings[] = {
-		{ "archive_mode", "archive_mode = off\n" },
-		{ "archive_cleanup_command", "archive_cleanup_command = ''\n" },
-		{ "recovery_end_command", "recovery_end_command = ''\n" }
-	};
-	const bool archives = json_text(run->request.settings,
-				  "archive_command")[0] != '\0';
-	char value[16];
-	bool keeps_mode;
-
-	postgres_user_value(&run->pg, "archive_command", "", value,
-	    sizeof(value));
-	keeps_mode = archives ||
-	    (strcmp(value, NO_ARCHIVE) == 0 &&
-		!postgres_user_command(&run->pg, "archive_library", value,
-		    sizeof(value)));
-	for (size_t i = keeps_mode ? 1 : 0; i < COUNT_OF(settings); i++) {
-		postgres_user_value(&run->pg, settings[i].name, "", value,
-		    sizeof(value));
-		if (value[0] == '\0' || postgres_boolean(value) == 0)
-			continue;
-		if (turn_off(run, settings[i]) != 0)
-			return -1;
-		json_array_append_new(notes,
-		    json_sprintf("%s was turned off, so that this cluster "
-				 "leaves the old cluster's archive alone. To "
-				 "undo that, set it again with \"failoverctl "
-				 "config set\".",
-			settings[i].name));
-	}
-	return 0;
-}
-
 int
 saved_install(struct backup_run *run, const struct postgres *pg, json_t *notes)
 {
@@ -557,48 +478,10 @@ saved_install(struct backup_run *run, const struct postgres *pg, json_t *notes)
 	    postgres_locate(&run->pg, &run->conf, run->errmsg) != 0 ||
 	    install_rules(run, pg, "pg_hba.conf", run->pg.user_hba_file,
 		notes) != 0 ||
-	    stop_archiving(run, notes) != 0)
+	    isolate_archive(&run->pg,
+		json_text(run->request.settings, "archive_command")[0] != '\0',
+		notes, run->errmsg) != 0)
 		return -1;
 	return install_rules(run, pg, "pg_ident.conf", run->pg.ident_file,
 	    notes);
-}
-
-/* Finds the first preloaded library that may run jobs of its own. */
-static bool
-find_active_library(const struct postgres *pg, char name[PATH_BUFFER_SIZE])
-{
-	static const char passive[] =
-	    "?($libdir/)@(|auth_delay|auto_explain|passwordcheck|pg_prewarm|"
-	    "pg_stat_statements|pgaudit|plpgsql)?(.so)";
-	char list[8 * PATH_BUFFER_SIZE];
-	const char *rest = list;
-
-	postgres_user_value(pg, "shared_preload_libraries", "", list,
-	    sizeof(list));
-	while (postgres_next_item(&rest, name, PATH_BUFFER_SIZE))
-		if (fnmatch(passive, name, FNM_EXTMATCH) != 0)
-			return true;
-	return false;
-}
-
-/* The libraries stay loaded, because the data may need them. */
-int
-saved_stop_workers(struct backup_run *run, json_t *notes)
-{
-	static const struct setting_off off = { "max_worker_processes",
-		"max_worker_processes = 0\n" };
-	char library[PATH_BUFFER_SIZE], value[32];
-
-	if (!find_active_library(&run->pg, library))
-		return 0;
-	postgres_user_value(&run->pg, off.name, "8", value, sizeof(value));
-	json_array_append_new(notes,
-	    json_sprintf(
-		"Background workers, including those of parallel "
-		"queries and subscriptions, were turned off, so that "
-		"libraries such as %s run no jobs in this copy. To undo "
-		"that, run \"failoverctl config set %s=%s\" and restart "
-		"PostgreSQL.",
-		library, off.name, value));
-	return turn_off(run, off);
 }

@@ -10,13 +10,16 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "configuration/configuration_node.h"
 #include "execute/guard_link.h"
+#include "execute/subscription_watch.h"
 #include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
+#include "lib/marker.h"
 #include "lib/stop_point.h"
 #include "postgres/control_file.h"
 #include "postgres/postgres_agent_access.h"
@@ -390,6 +393,26 @@ fill_argv(const struct postgres *pg, struct start_work *start,
 	return postgres_start_argv(&started, argv, errmsg);
 }
 
+/* The file is pg_subscription, unless VACUUM FULL has given that another one. */
+static int
+hold_subscriptions(const struct postgres *pg, bool rolls_back,
+    struct arguments *argv, char *errmsg)
+{
+	struct stat file;
+	int held;
+
+	if (rolls_back &&
+	    (stat(PATH_JOIN(pg->data_dir, "global/6100"), &file) != 0 ||
+		file.st_size > 0) &&
+	    marker_write(pg->state_dir, MARKER_SUBSCRIPTIONS, "", errmsg) != 0)
+		return -1;
+	held = marker_exists(pg->state_dir, MARKER_SUBSCRIPTIONS, errmsg);
+	if (held > 0)
+		ARGUMENTS_ADD(argv, "--max_logical_replication_workers=0",
+		    "--" SUBSCRIPTIONS_HELD "=on");
+	return held < 0 ? -1 : 0;
+}
+
 int
 work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 {
@@ -450,6 +473,7 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	if (postgres_free_pidfile(pg, errmsg) != 0)
 		return -1;
 	if (fill_argv(pg, start, &argv, errmsg) != 0 ||
+	    hold_subscriptions(pg, start->drops_slots, &argv, errmsg) != 0 ||
 	    postgres_note_start(pg, &start->log_from, errmsg) != 0)
 		return -1;
 	snprintf(socket_path, sizeof(socket_path), "%s/guard.sock",

@@ -352,6 +352,8 @@ accept_copy(struct cli *cli, const json_t *before)
 		return EXIT_BEGUN_FAILED;
 	if (!cli->json)
 		printf(
+		    "Any subscriptions are disabled: drop each, empty its "
+		    "tables, and create it again.\n"
 		    "The previous database can still be restored:\n"
 		    "  failoverctl%s restore --to \"%s\"\n",
 		    cli->paste, time);
