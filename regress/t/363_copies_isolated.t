@@ -138,10 +138,31 @@ subtest 'a new cluster while the original runs' => sub {
 	$copy->kill9('host');
 };
 
+# Sets the time of all archived files.
+sub archived_at
+{
+	my ($time) = @_;
+
+	utime $time, $time, glob "$source[0]/archive/*/*/* $source[0]/archive/*/*/*/*"
+	    or die "no archive\n";
+	return;
+}
+
+subtest 'a new cluster while only the archive shows the original' => sub {
+	my $copy = $t->bare_host('n6');
+
+	$n1->kill9('host');
+	archived_at(time + 3600);
+	like(join(' ', $t->found($copy, @source)), qr/^0 .*counts as a copy/, 'it is made');
+	is(writes($copy), '', 'it writes nothing to the other server');
+	is($copy->psql('SHOW max_worker_processes'), 0, 'it runs no jobs');
+	$copy->kill9('host');
+};
+
 subtest 'a lost cluster comes back' => sub {
 	my $new = $t->bare_host('n7');
 
-	$n1->kill9('host');
+	archived_at(time - 3600);
 	like(join(' ', $t->found($new, @source)), qr/^0 .*Subscriptions were disabled \(1\)/,
 	    'it is restored');
 	is($new->psql($subscribes), 'f', 'its subscription is disabled');

@@ -15,7 +15,6 @@
 #include "owner.h"
 
 #define SEGMENT_NAME_LEN    24
-#define DIRECTORY_NAME_LEN  16
 #define USUAL_SEGMENT_BYTES (UINT32_C(16) * 1024 * 1024)
 
 static const json_t *

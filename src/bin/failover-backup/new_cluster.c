@@ -24,6 +24,8 @@
  * have had timelines that they never archived.
  */
 #define TIMELINES_SKIPPED 16
+/* This is twice the archive_timeout that the agent sets. */
+#define ARCHIVE_QUIET_US (120 * SECOND_US)
 
 /* Chooses the stanza that is named after the cluster, or the only stanza. */
 static int
@@ -158,16 +160,42 @@ read_saved_cluster(const struct backup_run *run)
 	    0, NULL);
 }
 
+/* A firewall may hide the original's agents, but not what they archive. */
+static bool
+is_archive_in_use(const struct catalog *before)
+{
+	static struct catalog now;
+	char name[WAL_NAME_MAX];
+
+	now.repo = before->repo;
+	now.repo.database = 0;
+	if (catalog_read(&now) != 0 ||
+	    (now.database == before->database &&
+		wal_is_before(catalog_last_file(before),
+		    catalog_last_file(&now))))
+		return true;
+	wal_name(catalog_last_file(&now), now.segments.segment_bytes, name);
+	return pgbackrest_written_us(&now.repo, now.directory, name) >
+	    clock_wall_us() - ARCHIVE_QUIET_US;
+}
+
 /* Returns false if the new cluster takes the place of a lost one. */
 static bool
-has_original(const struct backup_run *run)
+has_original(const struct catalog *catalog, json_t *notes)
 {
+	const struct backup_run *run = catalog->repo.run;
 	json_t *saved = read_saved_cluster(run);
 	const bool found = run->request.staging ||
 	    former_running_node(run, saved) != NULL;
 
 	json_decref(saved);
-	return found;
+	if (found || !is_archive_in_use(catalog))
+		return found;
+	json_array_append_new(notes,
+	    json_string("The archive was still being written to, so the old "
+			"cluster may be running, and this one counts as a "
+			"copy."));
+	return true;
 }
 
 static int
@@ -222,7 +250,7 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 			    "this user, and run the same command again.");
 		return -1;
 	}
-	is_copy = has_original(run);
+	is_copy = has_original(catalog, notes);
 	if (isolate(&copy, is_copy, notes) != 0 || copy_stop(&copy) != 0 ||
 	    restored_note_history(&copy.place, &turn, run->errmsg) != 0 ||
 	    mark_staging(run) != 0)

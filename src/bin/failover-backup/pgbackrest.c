@@ -220,6 +220,30 @@ pgbackrest_list(struct pgbackrest *repo, const char *directory, bool recurse)
 	return output_of(repo, &words);
 }
 
+int64_t
+pgbackrest_written_us(struct pgbackrest *repo, const char *directory,
+    const char *name)
+{
+	const int folder = strchr(name, '.') == NULL ? DIRECTORY_NAME_LEN : 0;
+	struct arguments words;
+	json_t *list;
+	char *output;
+	int64_t seconds;
+
+	begin(&words, repo, "repo-ls");
+	ARGUMENTS_ADD(&words, "--output=json");
+	arguments_format(&words, "--filter=^%s", name);
+	arguments_format(&words, "archive/%s/%s%s%.*s", repo->spec.stanza,
+	    directory, folder > 0 ? "/" : "", folder, name);
+	output = output_of(repo, &words);
+	list = output != NULL ? json_loads(output, 0, NULL) : NULL;
+	seconds = json_number_of(json_object_iter_value(json_object_iter(list)),
+	    "time");
+	json_decref(list);
+	free(output);
+	return seconds * SECOND_US;
+}
+
 char *
 pgbackrest_read(struct pgbackrest *repo, const char *directory,
     const char *name)

@@ -10,6 +10,8 @@
 
 #define PGBACKREST   "pgbackrest"
 #define VERSION_SIZE 32
+/* A directory of segments has this much of their names. */
+#define DIRECTORY_NAME_LEN 16
 
 struct pgbackrest {
 	struct backup_run *run;
@@ -52,6 +54,9 @@ json_t *pgbackrest_info(struct pgbackrest *repo);
 /* Returns the names in a directory of the archive, one per line. */
 char *pgbackrest_list(struct pgbackrest *repo, const char *directory,
     bool recurse);
+/* Returns when a WAL or history file was archived, or 0 if that is unknown. */
+int64_t pgbackrest_written_us(struct pgbackrest *repo, const char *directory,
+    const char *name);
 char *pgbackrest_read(struct pgbackrest *repo, const char *directory,
     const char *name);
 /* Reads a file below the directory of the stanza's backups. */
