@@ -28,6 +28,8 @@ struct bootstrap {
 	monotime_t adopt_stopped;
 	/* most recent restore from a repository, or NULL */
 	struct bootstrap_restore *restore;
+	/* what the last `init --from-backup` has turned off, or NULL */
+	struct json_t *notes;
 	unsigned running; /* calls of found_cluster() that have not ended */
 	bool is_forming;  /* the peers have begun, so `init` is refused */
 };

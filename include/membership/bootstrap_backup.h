@@ -4,6 +4,8 @@
 #ifndef FAILOVERD_BOOTSTRAP_BACKUP_H
 #define FAILOVERD_BOOTSTRAP_BACKUP_H
 
+#include <jansson.h>
+
 #include "core/settings.h"
 #include "lib/conf.h"
 #include "postgres/postgres.h"
@@ -18,9 +20,10 @@ int	found_backup_check(const char *until, const struct settings *settings,
 /*
  * Has clone_command fill the empty directory, recovers it on a new timeline
  * and shuts it down; *pg is located again.  What is there after a failure is
- * the caller's to remove.  [worker]
+ * the caller's to remove.  notes is as in postgres_isolate.h.  [worker]
  */
 int	found_backup(struct postgres *pg, const struct conf *conf,
-	    const struct settings *settings, const char *until, char *errmsg);
+	    const struct settings *settings, const char *until, json_t *notes,
+	    char *errmsg);
 
 #endif

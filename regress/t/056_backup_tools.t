@@ -116,6 +116,15 @@ subtest 'settings' => sub {
 	    'restore_command is not: nobody needs it');
 };
 
+# None of this may stay live in another cluster that is made from the backup.
+ok(defined $n1->psql($_), $_) for 'CREATE EXTENSION postgres_fdw',
+    'CREATE SERVER other FOREIGN DATA WRAPPER postgres_fdw',
+    "CREATE SUBSCRIPTION feed CONNECTION 'host=$t->{scratch}' PUBLICATION p "
+    . 'WITH (connect = false)', 'ALTER SUBSCRIPTION feed ENABLE';
+write_file($n1->data_dir . '/postgresql.conf', 0600,
+    "archive_command = 'cp %p $t->{scratch}/'\n"
+    . slurp($n1->data_dir . '/postgresql.conf') =~ s/^archive_command.*//mgr);
+
 ok(by_user(60, split(' ', $tool), 'stanza-create'), 'a stanza');
 ok(by_user(120, split(' ', $tool), 'backup', '--type=full'), 'a backup');
 $t->create_ledger;
@@ -211,6 +220,23 @@ subtest 'another cluster from the backup' => sub {
 	    'all that was archived');
 	cmp_ok($n3->psql('SELECT timeline_id FROM pg_control_checkpoint()'),
 	    '>', 1, 'on a timeline of its own');
+	is($n3->psql("SELECT current_setting('archive_mode'), subenabled, fdwhandler "
+	    . 'FROM pg_subscription, pg_foreign_data_wrapper'), 'off|f|0',
+	    "it leaves the original's archive, publisher and foreign server alone");
+	like($out, qr/archive_mode.*Subscriptions.*HANDLER/s, '... and says so');
+	$n3->kill9('host');
+
+	my $n4 = $t->bare_host('n4');
+	write_file($script, 0755, "#!/bin/sh\n$tool --pg1-path=\"\$PGDATA\" restore &&\n"
+	    . "echo \"archive_command = 'touch $script.ran'\" >>\"\$PGDATA/postgresql.auto.conf\"\n");
+	($exit, $out, $err) = $t->run({ timeout => 90 }, $t->as_user(
+	    $t->failoverctl, '-c', $n4->conf, qw(init --cluster third --node n4),
+	    $n4->place, '--data-dir', $n4->data_dir, qw(--from-backup end),
+	    '--set', "archive_command=touch $script.given",
+	    map { ('--set', "$_=$setting{$_}") } qw(clone_command restore_command)));
+	like("$exit $out$err", qr/^0 .*archive_command was removed/s, 'one with a command of its own');
+	ok($t->wait_until(sub { -e "$script.given" }, 60, 'the command'), '... runs that');
+	ok(!-e "$script.ran", '... and never the restored one');
 };
 
 done_testing;

@@ -53,6 +53,7 @@ struct found {
 	struct settings settings;
 	struct section_row server_ca;
 	char until[RECOVER_MAX + 1];	/* from a backup; "" = not */
+	json_t *notes;			/* what was turned off in it */
 	struct found_source source;
 	char restoring[ERRMSG_MAX];	/* what that would bring */
 	bool replaced;		/* a restore replaces the data */
@@ -365,7 +366,7 @@ make_data(struct found *f)
 	} else if (!f->adopt) {
 		f->made_data = true;
 		if (f->until[0] != '\0' ? found_backup(&f->pg, &f->conf,
-		    &f->settings, f->until, f->errmsg) != 0 :
+		    &f->settings, f->until, f->notes, f->errmsg) != 0 :
 		    run_initdb(f) != 0 ||
 		    postgres_locate(&f->pg, &f->conf, f->errmsg) != 0)
 			return -1;
@@ -551,6 +552,8 @@ static void
 answer(struct found *f)
 {
 	f->bootstrap->running--;
+	json_decref(f->bootstrap->notes);
+	f->bootstrap->notes = f->notes;
 	/* The key has been made, so it is begun. */
 	if (f->result == 0)
 		f->done(f->arg, 0, f->text, "");
@@ -664,6 +667,7 @@ found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
 	f->conf = bootstrap->local->conf;
 	f->adopt = adopt;
 	snprintf(f->until, sizeof(f->until), "%s", source->until);
+	f->notes = json_array();
 	f->source = *source;
 	json_incref(f->source.order);
 	f->dry_run = dry_run;
@@ -674,6 +678,7 @@ found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
 	if (!background_try(bootstrap->local->loop, NULL, WORKERS_DATA,
 	    found_run, found_done, f, 0)) {
 		done(arg, 4, "could not start a worker thread", "");
+		json_decref(f->notes);
 		free(f);
 	} else
 		bootstrap->running++;

@@ -2,7 +2,8 @@
  * bootstrap_backup.c - the data directory of a new cluster, out of a backup.
  *
  * Recovery is a single-user run: nobody can connect before the cluster is
- * founded, and it ends with a clean shutdown.
+ * founded, and it ends with a clean shutdown.  Nothing tells whether the
+ * original is lost, so the result is always isolated like a copy.
  */
 #include "membership/bootstrap_backup.h"
 
@@ -16,10 +17,14 @@
 #include "lib/fail.h"
 #include "lib/harmless.h"
 #include "lib/log.h"
+#include "postgres/postgres_agent_access.h"
+#include "postgres/postgres_alone.h"
+#include "postgres/postgres_isolate.h"
 #include "postgres/private_server.h"
 
 #define UNTIL_END	"end"
 #define UNTIL_BACKUP	"immediate"
+#define STOP_MS		600000
 
 int
 found_backup_check(const char *until, const struct settings *settings,
@@ -121,9 +126,59 @@ recover(const struct postgres *pg, const struct settings *settings,
 	return fail(errmsg, "recovery from the backup failed: %s", error);
 }
 
+static int
+start_private(const struct postgres *pg, char *errmsg)
+{
+	const char *rules = PATH_JOIN(pg->run_dir, "restored.hba");
+	const struct private_server server = { .pg = pg,
+		.config_file = pg->config_file,
+		.log = PATH_JOIN(pg->run_dir, "restored.log"),
+		.overrides = private_server_settings(pg->major),
+		.process.dies_with_caller = true };
+	json_t *own = server.overrides;
+	int result = file_write_text(rules, "local all all trust\n", errmsg);
+
+	private_server_set(own, "hba_file", rules);
+	private_server_set(own, "ssl", "off");
+	private_server_set(own, "unix_socket_directories",
+	    PATH_FORMAT("\"%s\"", pg->run_dir));
+	private_server_set(own, "unix_socket_permissions", "0700");
+	if (result == 0)
+		result = private_server_start(server, errmsg);
+	json_decref(own);
+	return result;
+}
+
+static int
+isolate(const struct postgres *pg, json_t *notes, char *errmsg)
+{
+	struct sql_target target = { .host = pg->run_dir, .port = pg->port,
+		.user = AGENT_ROLE, .kind = SESSION_MAINTENANCE,
+		.major = pg->major };
+	char unused[ERRMSG_MAX];
+	PGconn *conn;
+	pid_t pid = 0;
+	bool done;
+
+	if (postgres_make_agent_role(pg, true, errmsg) != 0 ||
+	    start_private(pg, errmsg) != 0)
+		return -1;
+	(void)postgres_is_running(pg, &pid);
+	conn = sql_connect(&target, errmsg);
+	done = isolate_subscriptions(conn, false, notes, errmsg) == 0 &&
+	    isolate_databases(conn, notes, errmsg) == 0;
+	PQfinish(conn);
+	if (postgres_stop_alone(pg, STOP_MS, done ? errmsg : unused) != 0)
+		return -1;
+	if (pid > 0)
+		(void)child_wait(pid);
+	return done ? isolate_workers(pg, notes, errmsg) : -1;
+}
+
 int
 found_backup(struct postgres *pg, const struct conf *conf,
-    const struct settings *settings, const char *until, char *errmsg)
+    const struct settings *settings, const char *until, json_t *notes,
+    char *errmsg)
 {
 	struct postgres_control control;
 
@@ -135,7 +190,9 @@ found_backup(struct postgres *pg, const struct conf *conf,
 		return fail(errmsg, "clone_command did not create a data "
 		    "directory in \"%.300s\"", conf->data_dir);
 	if (prepare(pg, errmsg) != 0 || write_owned(pg, conf, settings, until,
-	    errmsg) != 0)
+	    errmsg) != 0 || isolate_archive(pg,
+	    settings->archive_command[0] != '\0', notes, errmsg) != 0 ||
+	    recover(pg, settings, errmsg) != 0)
 		return -1;
-	return recover(pg, settings, errmsg);
+	return isolate(pg, notes, errmsg);
 }

@@ -55,6 +55,7 @@ restored_json(const struct request *r)
 static void
 watch_init(struct request *r)
 {
+	json_t *notes = r->membership->bootstrap.notes;
 	struct report report = { 0 };
 	char text[ERRMSG_MAX];
 
@@ -85,9 +86,10 @@ watch_init(struct request *r)
 			    "in use, never let the two share a WAL archive or "
 			    "replicate from each other");
 		request_result(r, EXIT_DONE, text, NULL,
-		    json_pack("{s:o,s:O*}", "authorized_keys",
+		    json_pack("{s:o,s:O*,s:O*}", "authorized_keys",
 			control_authorized_keys(r->local), "restored",
-			restored_json(r)));
+			restored_json(r), "notes",
+			json_array_size(notes) > 0 ? notes : NULL));
 		return;
 	}
 	request_progress(r, report.message);

@@ -179,9 +179,25 @@ isolate_archive(const struct postgres *pg, bool archives, json_t *notes,
 		{ "archive_cleanup_command", "archive_cleanup_command = ''\n" },
 		{ "recovery_end_command", "recovery_end_command = ''\n" }
 	};
+	static const char *const replaced[] = { "archive_command",
+		"archive_library" };
 	char value[16];
 	bool keeps_mode;
 
+	/* ALTER SYSTEM would win over the cluster's command at the first start. */
+	for (size_t i = 0; archives && i < COUNT_OF(replaced); i++) {
+		if (!postgres_find_setting(PATH_JOIN(pg->data_dir,
+					       POSTGRES_AUTO_CONF),
+			replaced[i], NULL, value, sizeof(value)))
+			continue;
+		if (turn_off(pg, (struct setting_off){ replaced[i], "" },
+			errmsg) != 0)
+			return -1;
+		json_array_append_new(notes,
+		    json_sprintf("The restored %s was removed in favor of the "
+				 "command that you gave.",
+			replaced[i]));
+	}
 	postgres_user_value(pg, "archive_command", "", value, sizeof(value));
 	keeps_mode = archives ||
 	    (strcmp(value, NO_ARCHIVE) == 0 &&

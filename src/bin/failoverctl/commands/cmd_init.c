@@ -660,20 +660,27 @@ print_next_steps(const struct init *init)
 }
 
 static void
+print_notes(const json_t *result)
+{
+	const json_t *note;
+	size_t i;
+
+	json_array_foreach(json_object_get(result, "notes"), i, note)
+		cli_say(stdout, json_string_value(note));
+}
+
+static void
 print_restored(const json_t *restored)
 {
 	const int64_t commit_us = json_number_of(restored, "last_commit_us");
 	char time[POINT_TEXT_MAX];
-	const json_t *note;
-	size_t i;
 
 	if (restored == NULL)
 		return;
 	printf("the database is restored up to %s, %s\n", point_text(commit_us != 0 ?
 	    commit_us : json_number_of(restored, "taken_us"), time), commit_us != 0 ?
 	    "the time of its last commit" : "the end of the backup");
-	json_array_foreach(json_object_get(restored, "notes"), i, note)
-		cli_say(stdout, json_string_value(note));
+	print_notes(restored);
 }
 
 static void
@@ -858,6 +865,7 @@ cmd_init(struct cli *cli)
 		    answer_data(&init.answer), "restored");
 
 		print_restored(restored);
+		print_notes(answer_data(&init.answer));
 		if (used)
 			printf("using the existing PostgreSQL cluster, which "
 			    "contains no user objects\n");
