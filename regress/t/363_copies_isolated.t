@@ -63,6 +63,7 @@ sub runs_jobs
 $other->sql('n1', 'CREATE TABLE log (who text)');
 $t->done('pg_cron is loaded', qw(config set shared_preload_libraries=pg_cron
     max_worker_processes=11));
+$t->done('... by a restart', qw(restart n1 --yes));
 $t->done('backups are set up', qw(backup setup --test off --yes), @source, '--test-query',
     'SELECT count(*) >= 0 FROM far');
 $t->sql('n1', 'CREATE EXTENSION pg_cron', 'CREATE DATABASE "closed one"');
