@@ -17,7 +17,8 @@ use BackupTest;
 use FailoverdTest qw(slurp);
 use StopPoint;
 
-my $t = BackupTest->new(nodes => 2)->up;
+my $t = BackupTest->new(parameters => { archive_mode => 'off', archive_command => '' },
+    nodes => 2)->up;
 my ($place, $second) = map { $t->scratch($_) } qw(first second);
 my $key = $t->scratch('key');
 my @setup = ('backup', 'setup', '--yes');

@@ -61,8 +61,8 @@ subtest 'hba' => sub {
 	is(($t->run({ user => 1 }, 'psql', '-XAtw', '-h', $n3->run_dir, '-p',
 	    $n3->pg_port, qw(-U shop -d postgres -c), 'SELECT 1'))[1], "1\n",
 	    'a new map is in force');
-	like($t->succeeds(qw(hba add hostssl a b 10.0.0.0/8 cert)),
-	    qr/matches no connections on n2 as long as ssl is off/, 'hostssl needs TLS');
+	unlike($t->succeeds(qw(hba add hostssl a b 10.0.0.0/8 scram-sha-256)),
+	    qr/ssl is off/, 'hostssl works with no setting');
 };
 
 subtest 'config set' => sub {

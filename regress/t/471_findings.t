@@ -16,7 +16,8 @@ use AlarmReceiver;
 use FailoverdTest;
 use ConfigTest qw(spew);
 
-my $t = FailoverdTest->new(nodes => 3, settings => { disk_warn => 0 });
+my $t = FailoverdTest->new(parameters => { archive_mode => 'off', archive_command => '' },
+    nodes => 3, settings => { disk_warn => 0 });
 my $receiver = AlarmReceiver->new($t);
 my ($cluster, $primary, $coordinator) =
     @{$t->up->wait_coordinator_moved}{qw(cluster primary coordinator)};

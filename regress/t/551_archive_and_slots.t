@@ -12,7 +12,8 @@ use Test::More;
 
 use FailoverdTest;
 
-my $t = FailoverdTest->new(nodes => 3)->up;
+my $t = FailoverdTest->new(parameters => { archive_mode => 'off', archive_command => '' },
+    nodes => 3)->up;
 my $primary = ($t->wait_healthy or die "not healthy\n")->{primary};
 my ($n2, $n3) = grep { $_ ne $primary } qw(n1 n2 n3);
 

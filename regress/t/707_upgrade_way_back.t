@@ -16,7 +16,8 @@ use Test::More;
 use UpgradeTest qw(step);
 
 my $new = $UpgradeTest::new;
-my $t = UpgradeTest->new(nodes => 3)->up;
+my $t = UpgradeTest->new(parameters => { archive_mode => 'off', archive_command => '' },
+    nodes => 3)->up;
 my $kept = $t->node('n3')->data_dir;
 my $archive = $t->node('n1')->dir . '/archive';
 my @rollback = qw(upgrade --rollback --accept-data-loss --yes);

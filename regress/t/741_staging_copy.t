@@ -66,7 +66,7 @@ subtest 'a staging copy is made' => sub {
 	    'the notice'), 'status says what it is');
 	unlike($copy->said('status'), qr/^exit [^0]|backup setup/,
 	    'it is healthy, and asks for no backups');
-	is($copy->psql('SHOW archive_mode'), 'off', 'it archives nothing');
+	is($copy->psql('SHOW archive_command'), 'true', 'it archives nothing');
 	is($copy->psql('SHOW max_worker_processes'), 8, 'harmless libraries cost no workers');
 	like($copy->said(qw(backup setup --yes --take-over), @source),
 	    qr/^exit 3: .*is a staging copy/, 'it cannot take the repository');

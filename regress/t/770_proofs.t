@@ -50,8 +50,6 @@ sub plant
 	return "$wal/$name";
 }
 
-$t->sql('n1', q{ALTER SYSTEM SET wal_level = logical}, q{ALTER SYSTEM SET archive_mode = on});
-is(($t->ctl(qw(restart n1 --yes)))[0], 0, 'the primary restarts');
 $t->wait_sync(qw(n2 n3)) && $t->wait_healthy or BAIL_OUT('not healthy');
 
 subtest 'what each role owes' => sub {

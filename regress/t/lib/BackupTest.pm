@@ -26,10 +26,9 @@ up
 {
 	my ($self) = @_;
 
+	$self->{parameters}{track_commit_timestamp} = 'on';
 	$self->SUPER::up('--witnesses', 1);
 	chown +(getpwnam $self->{user})[2, 3], $self->{scratch};
-	$self->sql($_, 'ALTER SYSTEM SET track_commit_timestamp = on')
-	    for $self->data_nodes;
 	return $self;
 }
 

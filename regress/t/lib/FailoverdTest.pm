@@ -71,7 +71,8 @@ sub timers
 
 # new(nodes => N, settings => {...}, conf => {...}): nothing runs yet.
 # A test of timers says timers => 'short' or 'product', and then runs alone.
-# With initdb => 1 the agent runs initdb itself.
+# With initdb => 1 the agent runs initdb itself.  parameters => {...} are added to
+# the postgresql.conf of all nodes.
 sub new
 {
 	my ($class, %option) = @_;
@@ -85,6 +86,7 @@ sub new
 		initdb => $option{initdb},
 		initdb_options => $option{initdb_options} // [],
 		conf => $option{conf} // {},
+		parameters => $option{parameters},
 		dir => $dir,
 		scratch => "$dir.t",
 		user => $> == 0 ? 'postgres' : scalar getpwuid $>,
@@ -233,12 +235,25 @@ sub initdb_copy
 	return Initdb::template(@{$self->{initdb_options}}) // '';
 }
 
-sub up
+sub set_parameters
+{
+	my ($self) = @_;
+	my $n1 = $self->node('n1');
+	my $path = $n1->data_dir . '/postgresql.conf';
+
+	open my $file, '>>', $path or die "$path: $!\n";
+	print $file "$_ = '$self->{parameters}{$_}'\n"
+	    for sort keys %{$self->{parameters}};
+	close $file or die "$path: $!\n";
+	my ($exit, $out, $err) = $n1->ctl(qw(restart n1 --yes));
+	die "n1 does not restart:\n$out$err" if $exit != 0;
+	return;
+}
+
+sub bring_up
 {
 	my ($self, @args) = @_;
-	local $ENV{SANDBOX_INITDB} = $self->initdb_copy;
-	my ($exit, $out, $err) = $self->sandbox({ timeout => 240 }, 'up',
-	    '--nodes', $self->{nodes}, @args,
+	my ($exit, $out, $err) = $self->sandbox({ timeout => 240 }, 'up', @args,
 	    (map { ('--set', "$_=$self->{settings}{$_}") }
 	    sort keys %{$self->{settings}}),
 	    (map { ('--conf', "$_=$self->{conf}{$_}") }
@@ -247,6 +262,15 @@ sub up
 	$self->{up_output} = $out . $err;
 	die "the cluster does not come up:\n$out$err" if $exit != 0;
 	return $self;
+}
+
+sub up
+{
+	my ($self, @args) = @_;
+	local $ENV{SANDBOX_INITDB} = $self->initdb_copy;
+
+	$self->bring_up('--nodes', 1)->set_parameters if $self->{parameters};
+	return $self->bring_up('--nodes', $self->{nodes}, @args);
 }
 
 sub node

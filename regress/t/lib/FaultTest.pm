@@ -26,14 +26,14 @@ use constant HEAL => 120;	# seconds until a cluster must be whole
 
 # The agents log at level debug.  connections: that
 # max_connections, on every node.  same_port: the nodes that get the PostgreSQL
-# port of n1.  parameters: further settings of PostgreSQL, on every node.
+# port of n1.
 sub new
 {
 	my ($class, %option) = @_;
 
 	$option{conf}{log_level} //= 'debug';
 	my $self = $class->SUPER::new(%option);
-	$self->{$_} = $option{$_} for qw(disks volatile parameters same_port);
+	$self->{$_} = $option{$_} for qw(disks volatile same_port);
 	$self->{parameters}{max_connections} = $option{connections}
 	    if $option{connections};
 	$self->{names} = [ map { "n$_" } 1 .. $self->{nodes} ];
@@ -99,19 +99,6 @@ sub share_port
 	open my $file, '>', $path or die "$path: $!\n";
 	print $file JSON::PP::encode_json($box);
 	close $file or die "$path: $!\n";
-}
-
-sub set_parameters
-{
-	my ($self) = @_;
-	my $path = $self->node('n1')->data_dir . '/postgresql.conf';
-
-	open my $file, '>>', $path or die "$path: $!\n";
-	print $file "$_ = '$self->{parameters}{$_}'\n"
-	    for sort keys %{$self->{parameters}};
-	close $file or die "$path: $!\n";
-	$self->run_ok(60, $self->failoverctl, '-c', $self->node('n1')->conf,
-	    'restart', 'n1', '--yes');
 }
 
 # From here on each is a host of its own: see Node::set_host().

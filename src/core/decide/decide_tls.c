@@ -4,10 +4,9 @@
  * Only a member's configuration lowers that mode.  Silence or a failure never
  * does, so that nobody can turn encryption off by disturbing a node.
  */
-#include <string.h>
-
 #include "core/mutant.h"
 #include "core/offered_tls.h"
+#include "core/shorten.h"
 #include "decide_internal.h"
 
 /* Returns the mode, and the member that keeps it from being stricter, if any. */
@@ -72,6 +71,7 @@ decide_offered_tls(const struct facts *f, struct decision *d,
 		    weakest->name);
 	d->command.u.row = (struct section_row){ .tag = SECTION_OFFERED_TLS,
 		.key = OFFERED_TLS_KEY };
-	strcpy(d->command.u.row.value, sslmode_name(mode));
+	shorten_copy(d->command.u.row.value, sizeof(d->command.u.row.value),
+	    sslmode_name(mode));
 	return true;
 }
