@@ -49,6 +49,16 @@ subtest 'check names a setting that is overridden' => sub {
 	    'with both values');
 };
 
+subtest 'a file that receives a secret becomes private' => sub {
+	for my $command ('config export', 'invite n9') {
+		my $file = $t->scratch($command =~ tr/ /-/r);
+
+		$t->run({}, 'sh', '-c', "umask 022; \"\$@\" $command >$file",
+		    'sh', $t->failoverctl, '-c', $n1->conf);
+		is(-s $file && (stat $file)[2] & oct 777, oct 600, $command);
+	}
+};
+
 subtest 'not while others count on it' => sub {
 	my ($exit, $out, $err) = $n2->ctl('detach', '--yes');
 	is($exit, 3, 'refused');

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/released_text.h"
@@ -69,6 +70,17 @@ cli_style(const struct cli *cli, FILE *out)
 	style.utf8 = strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
 	style.verbose = cli_has(cli, "--verbose");
 	return style;
+}
+
+void
+cli_protect_output(void)
+{
+	struct stat st;
+
+	/* A shell creates the file of a redirection for everybody to read. */
+	if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) &&
+	    (st.st_mode & S_IROTH) != 0)
+		(void)fchmod(STDOUT_FILENO, st.st_mode & S_IRWXU);
 }
 
 void

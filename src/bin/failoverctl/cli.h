@@ -178,6 +178,9 @@ void	cli_poll_note(struct polling *polling, const char *format, ...)
 /* Each line by itself, on a terminal broken between words. */
 void	cli_say(FILE *out, const char *text);
 
+/* Makes a file on stdout private, before a secret is printed. */
+void	cli_protect_output(void);
+
 /* A line on stderr that is neither result nor error. */
 void	cli_note(const char *format, ...)
 	    __attribute__((format(printf, 1, 2)));

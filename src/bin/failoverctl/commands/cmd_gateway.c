@@ -3,8 +3,6 @@
  * gateways.
  */
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "../cli.h"
 #include "core/texts.h"
@@ -27,12 +25,8 @@ static void
 print_file(const json_t *data)
 {
 	char peers[CONF_LIST_MAX];
-	struct stat st;
 
-	/* A shell creates the file of a redirection for everybody to read. */
-	if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) &&
-	    (st.st_mode & S_IROTH) != 0)
-		(void)fchmod(STDOUT_FILENO, st.st_mode & S_IRWXU);
+	cli_protect_output();
 	printf(
 	    "# This file holds a secret.  failover-gateway(8) lists the other "
 	    "keys.\n"

@@ -271,6 +271,8 @@ cmd_invite(struct cli *cli)
 	    "events", &answer);
 	token = json_string_value(json_object_get(answer_data(&answer),
 	    "token"));
+	if (token != NULL)
+		cli_protect_output();
 	if (token == NULL || cli->json)
 		return cli_finish(cli, &answer);
 	/* The token alone on stdout, so that it can go into a file. */

@@ -90,6 +90,7 @@ config_export(struct cli *cli)
 		own = own_settings(&change);
 	if (own == NULL)
 		return config_finish(&change, -1);
+	cli_protect_output();
 	printf(
 	    "# The configuration of cluster %s, for \"failoverctl config "
 	    "apply\".\n"
