@@ -94,4 +94,10 @@ bool drift_find_indexes(json_t *scanned, struct report_integrity *part);
  */
 bool drift_program_is_replaced(pid_t pid);
 
+/*
+ * Returns true for a path that decides which client certificates are accepted.
+ * Each host may have its own path, but all nodes should have one or none.
+ */
+bool drift_is_trust_file(const char *name);
+
 #endif

@@ -92,6 +92,12 @@ main(void)
 	ok(differ("wal_level", "enum", NULL, "replica", "logical", NULL),
 	    "a setting that failoverd only raises");
 	ok(!differ("ssl_key_file", "string", NULL, "", "a", "b"), "a path");
+	ok(differ("ssl_crl_file", "string", NULL, "", "a", NULL) &&
+		differ("ssl_ca_file", "string", NULL, "", "a", ""),
+	    "client certificates are checked on one node only");
+	ok(!differ("ssl_crl_file", "string", NULL, "", "a", "b") &&
+		!differ("ssl_ca_file", "string", NULL, "", "", NULL),
+	    "... or on both, or on neither");
 	ok(!differ("port", "integer", NULL, "5432", "1", "2"), "the port");
 
 	is_int(rules_differ(A, "# x\nlocal\ta  all peer"), RULES_SAME,

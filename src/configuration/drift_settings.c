@@ -54,6 +54,13 @@ matches(const char *name, const char *const *patterns)
 	return false;
 }
 
+bool
+drift_is_trust_file(const char *name)
+{
+	return fnmatch("ssl_@(ca_file|crl_file|crl_dir)", name, FNM_EXTMATCH) ==
+	    0;
+}
+
 static bool
 is_compared(const char *name)
 {
@@ -76,6 +83,8 @@ is_compared(const char *name)
 	static const char *const of_user[] = { "wal_level", "wal_keep_size",
 		"max_*", "wal_*_timeout", NULL };
 
+	if (drift_is_trust_file(name))
+		return true;
 	return !matches(name, of_host) && !matches(name, of_role) &&
 	    (!postgres_is_owned_setting(name) || matches(name, of_user));
 }
@@ -110,7 +119,9 @@ spell(const char *const *row, const char *text, char value[VALUE_SIZE])
 	const char *unit = row[UNIT] != NULL ? row[UNIT] : "";
 	const int on = postgres_boolean(text);
 
-	if (strcmp(type, "integer") == 0)
+	if (drift_is_trust_file(row[NAME]))
+		snprintf(value, VALUE_SIZE, "%d", text[0] != '\0');
+	else if (strcmp(type, "integer") == 0)
 		snprintf(value, VALUE_SIZE, "%lld",
 		    (long long)postgres_integer(text, unit));
 	else if (strcmp(type, "real") == 0)

@@ -62,6 +62,11 @@ share_settings(struct config_change *change, const char *source)
 
 	json_object_foreach(differences, name, one) {
 		instead = config_reserved(change, name, json_text(one, "to"));
+		/* PostgreSQL would not start on a host that lacks the file. */
+		if (drift_is_trust_file(name))
+			instead =
+			    "Put the file on every node first, then use "
+			    "failoverctl config set.";
 		if (instead != NULL)
 			config_note(change,
 			    "WARNING: %s is not shared with "
