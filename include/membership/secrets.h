@@ -48,4 +48,11 @@ void	secrets_frame(struct held_secrets *held, const char *from,
 int	secrets_write(const struct conf *conf, const struct wire_secret *secret,
 	    bool next, char *errmsg);
 
+/*
+ * Removes the line that init prints from this host's authorized_keys, and adds
+ * lines to said about what was done and what is left.  May block on a disk.
+ */
+void	secrets_shut_out_ssh_key(const struct conf *conf, char *said,
+	    size_t size);
+
 #endif

@@ -82,10 +82,21 @@ for my $node ($n2, $n1) {
 			    '--yes');
 			is($exit, 0, 'removed') or diag($out, $err);
 		}
+		my $keys = $node->dir . '/authorized_keys';
+		my ($key) = slurp($keys) =~ /(ssh-ed25519 \S+)/ or die;
+		my $own = $name eq 'n2' ? "# mine\nrestrict $key\n" : '';
+
+		open my $file, '>>', $keys or die;
+		print $file $own;
+		close $file;
 		my ($exit, $out, $err) = $node->ctl('detach', '--dry-run');
 		is($exit, 0, 'a dry run') or diag($out, $err);
 		($exit, $out, $err) = $node->ctl('detach', '--yes');
 		is($exit, 0, 'detached') or diag($out, $err);
+		is(slurp($keys), $own, "only failoverd's line leaves authorized_keys");
+		like("$out$err", qr/removed the line .*\Q$keys\E/, '... as is said');
+		is_deeply([ "$out$err" =~ /line (\d+) of "\Q$keys\E"/g ],
+		    $own ? [2] : [], '... and another line with the key is named');
 		my ($start) = "$out$err" =~ /^HINT: To start PostgreSQL, run: (.*)$/m;
 		is_deeply([ "$out$err" =~ /added (max_\w+ = '\d+')/g ],
 		    $name eq 'n1' ? [] :

@@ -1,6 +1,6 @@
 /*
  * authorized.c - a new SSH key of the cluster in the place of the old one,
- * wherever an operator has let that one in.
+ * wherever an operator has let that one in, and its removal at a detach.
  *
  * Must never let a key in where none was, nor change anything else of the
  * operator's file.
@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/text_buffer.h"
@@ -97,5 +98,53 @@ authorized_replace(const char *file, const char *old_key,
 	/* One that stays away has let nobody in. */
 	if (result == FILE_BEING_SAVED)
 		return access(file, F_OK) == 0 ? -1 : 0;
+	return result;
+}
+
+struct removal {
+	const char *our_line, *key;
+	size_t key_len;
+	unsigned *left;
+};
+
+static int
+put_other_lines(void *arg, const char *text, struct text_buffer *out)
+{
+	const struct removal *r = arg;
+	unsigned number = 0;
+
+	*r->left = 0;
+	text_add(out, "%s", "");
+	CONFIG_EACH_LINE(line, text) {
+		const size_t len = (size_t)line.len;
+
+		if (len > 0 && len == strlen(r->our_line) &&
+		    memcmp(line.text, r->our_line, len) == 0)
+			continue;
+		postgres_put_line(out, &line);
+		number++;
+		if (*r->left == 0 && !line.is_comment &&
+		    memmem(line.text, len, r->key, r->key_len) != NULL)
+			*r->left = number;
+	}
+	return 0;
+}
+
+int
+authorized_remove(const char *file, const char *our_line,
+    const char *public_key, unsigned *left, char *errmsg)
+{
+	struct removal r = { .our_line = our_line, .left = left };
+	const struct config_edit edit = { put_other_lines, &r, .mode = 0600 };
+	unsigned patience_ms = FILE_PATIENTLY_MS;
+	int result;
+
+	*left = 0;
+	r.key_len = find_key(public_key, &r.key);
+	if (r.key_len == 0 || access(file, F_OK) != 0)
+		return 0;
+	do
+		result = postgres_edit(file, edit, errmsg);
+	while (file_try_again(result, &patience_ms));
 	return result;
 }

@@ -13,4 +13,12 @@
 int	authorized_replace(const char *file, const char *old_key,
 	    const char *new_key, char *errmsg);
 
+/*
+ * Removes every line that equals our_line.  *left is the number of the first
+ * other line that has the key, or 0.  Returns 1 if a line was removed, 0 if not,
+ * or a negative number with errmsg.
+ */
+int	authorized_remove(const char *file, const char *our_line,
+	    const char *public_key, unsigned *left, char *errmsg);
+
 #endif

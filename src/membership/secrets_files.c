@@ -18,6 +18,7 @@
 
 #include "authorized.h"
 #include "core/texts.h"
+#include "host/provision.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -117,6 +118,49 @@ secrets_files_check(const struct conf *conf, const struct secret *agreed,
 	    errmsg);
 }
 
+static void
+find_authorized_keys(const struct conf *conf, char path[PATH_BUFFER_SIZE])
+{
+	const char *home = conf->authorized_keys[0] == '\0' ? owner_home(NULL) :
+							      NULL;
+
+	path_format(path, "%s", conf->authorized_keys);
+	if (home != NULL)
+		path_format(path, "%s/.ssh/authorized_keys", home);
+}
+
+void
+secrets_shut_out_ssh_key(const struct conf *conf, char *said, size_t size)
+{
+	const char *key_file = PATH_OF(conf, SECRET_SSH_KEY, 0, "");
+	char path[PATH_BUFFER_SIZE], key[PEM_MAX], errmsg[ERRMSG_MAX];
+	char line[PROVISION_AUTHORIZED_MAX];
+	unsigned left;
+	int result;
+
+	if (file_read_text(key_file, key, sizeof(key), errmsg) != 0)
+		return;
+	find_authorized_keys(conf, path);
+	(void)provision_authorized_keys_line(key_file, conf->cluster, line,
+	    sizeof(line), errmsg);
+	result = authorized_remove(path, line, key, &left, errmsg);
+	if (result > 0)
+		text_join(said, size, "\n",
+		    "removed the line of the cluster's SSH key from \"%s\"",
+		    path);
+	if (result < 0)
+		text_join(said, size, "\n",
+		    "WARNING: remove the line that ends with \"failoverd:%s\" "
+		    "from \"%s\" yourself: %s",
+		    conf->cluster, path, errmsg);
+	else if (left > 0)
+		text_join(said, size, "\n",
+		    "WARNING: line %u of \"%s\" still admits the cluster's SSH "
+		    "key; it is kept, because it is not the line that "
+		    "failoverd printed",
+		    left, path);
+}
+
 /*
  * If an operator has added the cluster's SSH key to authorized_keys on this
  * host, replaces the old key with the new key in that line.
@@ -125,16 +169,12 @@ static void
 authorize(const struct conf *conf, const char *new_key)
 {
 	char path[PATH_BUFFER_SIZE], old_key[PEM_MAX], errmsg[ERRMSG_MAX];
-	const char *home = conf->authorized_keys[0] == '\0' ? owner_home(NULL) :
-							      NULL;
 	int result;
 
 	if (file_read_text(PATH_OF(conf, SECRET_SSH_KEY, 0, ""), old_key,
 		sizeof(old_key), errmsg) != 0)
 		return; /* a node that has just joined has no old key */
-	path_format(path, "%s", conf->authorized_keys);
-	if (home != NULL)
-		path_format(path, "%s/.ssh/authorized_keys", home);
+	find_authorized_keys(conf, path);
 	result = authorized_replace(path, old_key, new_key, errmsg);
 	if (result > 0)
 		log_info("join",

@@ -20,6 +20,7 @@
 #include "lib/log.h"
 #include "lib/owner.h"
 #include "membership/bootstrap.h"
+#include "membership/secrets.h"
 #include "pgbackrest/messages.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_plain.h"
@@ -42,6 +43,7 @@ struct giving {
 	struct postgres_plain plain;
 	char errmsg[ERRMSG_MAX];
 	char start[ERRMSG_MAX], unit[ALONE_UNIT_MAX];
+	char ssh_key[2 * ERRMSG_MAX];	/* what became of its line */
 	int result;
 };
 
@@ -106,6 +108,8 @@ give_back_run(void *memory)
 	if (g->result == 0)
 		g->result = configuration_store_clear(g->conf.state_dir,
 		    g->errmsg);
+	if (g->result == 0 && !g->refreshes)
+		secrets_shut_out_ssh_key(&g->conf, g->ssh_key, sizeof(g->ssh_key));
 	if (g->result == 0)
 		g->result = bootstrap_abandon(&g->conf, g->errmsg);
 }
@@ -133,6 +137,8 @@ give_back_done(struct request *r)
 		    monotime_add_ms(r->local->now, GOODBYE_MS));
 	describe_start(g, hint, sizeof(hint));
 	while (rest != NULL)
+		request_progress(r, strsep(&rest, "\n"));
+	for (rest = g->ssh_key; rest != NULL && rest[0] != '\0';)
 		request_progress(r, strsep(&rest, "\n"));
 	if (g->plain.slots[0] != '\0') {
 		snprintf(text, sizeof(text),
