@@ -45,6 +45,7 @@ struct found_source {
 	 * it
 	 */
 	bool sslmode_given;
+	bool durability_given; /* likewise, for that or sync_standbys */
 	/*
 	 * recovery target (see bootstrap_backup.h); "" if not starting from a
 	 * backup

@@ -147,6 +147,27 @@ subtest 'sockets in every place, and files named on the command line' => sub {
 	    qr/^3 .*Add hba_file = '$other\/other.conf'/s, 'other access rules');
 };
 
+subtest 'stricter synchronous replication is kept' => sub {
+	my $raised = sub {
+		my $said = join(' ', init('--dry-run', @_)) =~ s/\s+/ /gr;
+
+		return $said !~ /^0 / ? $said :
+		    join ' ', $said =~ /synchronously, so (\w+) becomes (\w+)/;
+	};
+
+	is($raised->(), '', 'asynchronous replication raises nothing');
+	$n1->postgres_ok("echo \"synchronous_standby_names = 's2'\" >>$conf");
+	is($raised->(), 'durability required', 'one standby');
+	is($raised->('--set durability=auto'), '', '... unless a value is given');
+	$n1->postgres_ok("sed -i '\$s/s2/ANY 2 (a, b, c)/' $conf");
+	is($raised->(), 'sync_standbys 2', 'two standbys');
+	$n1->postgres_ok("sed -i '\$d' $conf; cat >$dir/patroni.dynamic.json",
+	    stdin => '{"pause": true, "synchronous_mode": true, '
+	    . '"synchronous_mode_strict": true}');
+	is($raised->(), 'durability required', "Patroni's strict mode");
+	$n1->postgres_ok("rm $dir/patroni.dynamic.json");
+};
+
 # Patroni runs on one of the server's standbys, and would promote that standby
 # during the adoption.
 my $n2 = $lan->host('n2');
@@ -214,5 +235,16 @@ ok($lan->wait_until(sub {
 	($n1->root('test -e /var/lib/failoverd/markers/adopting'))[0] == 1;
 }, 60, 'the end of the adoption'), 'the next agent undoes the adoption');
 is_as_before('the agent was killed');
+
+subtest 'an observed server keeps its durability, too' => sub {
+	$n1->postgres_ok("echo \"synchronous_standby_names = 's2'\" >>$conf");
+	$n1->postgres_ok($init =~ s/--adopt/--observe/r);
+	like($n1->postgres_ok('failoverctl --yes adopt n1 2>&1'),
+	    qr/durability=required/, 'adopt says so');
+	like($n1->postgres_ok('failoverctl config export'),
+	    qr/^durability = 'required'$/m, '... and sets it');
+	is(($n1->postgres("timeout 60 psql -p 5433 -Xqc 'CREATE TABLE t ()'"))[0],
+	    0, 'commits go on until a standby is adopted');
+};
 
 done_testing;

@@ -10,6 +10,7 @@
 #include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/durability.h"
@@ -137,6 +138,55 @@ their_durability(const struct preview *p, const json_t *dynamic,
 	return names[0] != '\0' ? DURABILITY_REQUIRED : DURABILITY_ASYNC;
 }
 
+/* Returns the number of standbys that a commit waits for now. */
+static long long
+their_standby_count(const struct preview *p, const json_t *dynamic)
+{
+	char names[64], *end;
+	long long count = 1;
+
+	if (patroni_is_true(json_object_get(dynamic, "synchronous_mode")))
+		return patroni_integer(json_object_get(dynamic,
+					   "synchronous_node_count"),
+			   &count) ?
+		    count :
+		    1;
+	postgres_user_value(p->pg, "synchronous_standby_names", "", names,
+	    sizeof(names));
+	count = strtoll(names + strcspn(names, "0123456789(\""), &end, 10);
+	return end[strspn(end, " \t")] == '(' ? count : 1;
+}
+
+const char *
+adopt_keep_durability(const struct preview *p, struct settings *settings)
+{
+	json_t *dynamic = patroni_dynamic(p->pg->data_dir);
+	char text[SETTING_TEXT_MAX], errmsg[ERRMSG_MAX];
+	const char *by, *name = NULL;
+	const enum durability theirs = their_durability(p, dynamic, &by);
+	const long long count = their_standby_count(p, dynamic);
+
+	json_decref(dynamic);
+	if (p->what.standby || !durability_is_auto(settings) ||
+	    !setting_is_default(setting_named("sync_standbys"), settings))
+		return NULL;
+	/*
+	 * With several standbys "auto" is required.  Given outright, that would
+	 * stop all commits from the first adopted standby to the last.
+	 */
+	if (theirs != DURABILITY_ASYNC && count > 1) {
+		name = "sync_standbys";
+		snprintf(text, sizeof(text), "%lld", count);
+	} else if (theirs == DURABILITY_REQUIRED) {
+		name = "durability";
+		snprintf(text, sizeof(text), "%s", durability_name(theirs));
+	}
+	return name != NULL &&
+		settings_set_text(settings, name, text, errmsg) == 0 ?
+	    name :
+	    NULL;
+}
+
 static json_t *
 list_differences(const struct preview *p, const json_t *dynamic)
 {
@@ -247,6 +297,29 @@ full_preview(const struct preview *p)
 	return whole;
 }
 
+/* The preview describes the settings as they will be after the adoption. */
+static json_t *
+durable_preview(struct preview p)
+{
+	struct settings settings = *p.settings;
+	const char *name = adopt_keep_durability(&p, &settings);
+	char text[SETTING_TEXT_MAX];
+	const char *value;
+	json_t *whole;
+
+	p.settings = &settings;
+	whole = full_preview(&p);
+	if (name == NULL)
+		return whole;
+	value = setting_text(setting_named(name), &settings, text);
+	add(json_object_get(whole, "kept"),
+	    "%s=%s (unless you --set durability or sync_standbys)", name,
+	    value);
+	json_object_set_new(whole, "durability",
+	    json_pack("{s:s}", name, value));
+	return whole;
+}
+
 json_t *
 adopt_preview(const struct preview *p, bool whole)
 {
@@ -262,6 +335,6 @@ adopt_preview(const struct preview *p, bool whole)
 	    is->runs, "paused", is->paused, "end", control_text(end), "tags",
 	    words);
 	if (whole)
-		json_object_update_new(preview, full_preview(p));
+		json_object_update_new(preview, durable_preview(*p));
 	return preview;
 }

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "adopt_preview.h"
 #include "bootstrap_repository.h"
 #include "core/texts.h"
 #include "execute/work_handover.h"
@@ -244,6 +245,22 @@ look_at_data(struct found *f)
 }
 
 static void
+keep_durability(struct found *f)
+{
+	struct manager manager = { 0 };
+	char value[SETTING_TEXT_MAX];
+	const char *name;
+
+	look_for_manager(&f->pg, &manager);
+	name = adopt_keep_durability(&(struct preview){ .pg = &f->pg,
+	    .manager = &manager }, &f->settings);
+	if (name != NULL)
+		finding_note(&f->look, "PostgreSQL replicates synchronously, so "
+		    "%s becomes %s", name, setting_text(setting_named(name),
+		    &f->settings, value));
+}
+
+static void
 look_at_settings(struct found *f)
 {
 	char errmsg[ERRMSG_MAX];
@@ -256,6 +273,8 @@ look_at_settings(struct found *f)
 	if (f->adopt && !f->source.observe)
 		tls_in_use_adopt_primary(&f->pg, f->source.sslmode_given,
 		    &f->settings.tls, &f->look);
+	if (f->adopt && !f->source.observe && !f->source.durability_given)
+		keep_durability(f);
 	f->pg.tls = f->settings.tls;
 	if (f->settings.server_certificates &&
 	    f->settings.tls.rootcert[0] == '\0' &&

@@ -275,6 +275,9 @@ control_init(struct request *r)
 	struct found_source source = { .until = until,
 		.sslmode_given = json_object_get(given, SETTING_SSLMODE) !=
 		    NULL,
+		.durability_given = json_object_get(given, "durability") !=
+			NULL ||
+		    json_object_get(given, "sync_standbys") != NULL,
 		.observe = request_flag_arg(r, "observe") };
 	struct settings settings;
 	char errmsg[ERRMSG_MAX];

@@ -177,6 +177,13 @@ apply_settings(struct adopt_command *a, json_t *typed, bool dry_run)
 		json_decref(one);
 	}
 	answer_clear(&a->answer);
+	value = json_object_get(json_object_get(a->previews, a->node),
+	    "durability");
+	if (json_object_get(typed, "durability") == NULL &&
+	    json_object_get(typed, "sync_standbys") == NULL && value != NULL &&
+	    !set_settings(a, value, dry_run))
+		return false;
+	answer_clear(&a->answer);
 	return json_object_size(typed) == 0 || set_settings(a, typed, dry_run);
 }
 
