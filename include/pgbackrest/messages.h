@@ -187,6 +187,7 @@ enum backup_verb {
 	X(FLAG, encrypted, "encrypted", ALWAYS)                                \
 	X(NUMBER, backups, "backups", ALWAYS)                                  \
 	X(TEXT, archive_command, "archive_command", IF_SET)                    \
+	X(TEXT, archive_library, "archive_library", IF_SET)                    \
 	X(JSON, adopted, "adopted", IF_SET)                                    \
 	X(JSON, also, "also", IF_SET)
 /* clang-format on */

@@ -96,6 +96,19 @@ subtest 'the preview' => sub {
 	is_deeply(labels(), $old, 'nothing has been deleted');
 };
 
+subtest 'an archive_library is named before it is turned off' => sub {
+	my $path = $t->node('n1')->data_dir . '/postgresql.auto.conf';
+	my $size = -s $path;
+
+	open my $file, '>>', $path or die;
+	print $file "archive_library = 'basic_archive'\n";
+	close $file;
+	like($t->refused('without consent', qr/archive_library will be turned off/,
+	    @adopt, qw(--keep 30d)), qr/archive_library is: basic_archive/,
+	    'with its name');
+	truncate $path, $size or die;
+};
+
 subtest 'the adoption' => sub {
 	my $data = $t->ctl_json(@adopt, qw(--yes --test off))->{data};
 

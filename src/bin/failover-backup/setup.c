@@ -371,7 +371,7 @@ verb_look(struct backup_run *run)
 {
 	static struct catalog catalog;
 	json_t *nodes = json_object(), *info = NULL, *found;
-	char own[ERRMSG_MAX];
+	char own[ERRMSG_MAX], library[ERRMSG_MAX];
 
 	if (pgbackrest_open(run, 0, &catalog.repo) != 0 ||
 	    check_nodes(&catalog.repo, nodes) != 0 ||
@@ -387,11 +387,14 @@ verb_look(struct backup_run *run)
 		snprintf(own, sizeof(own), "%s",
 		    json_text(json_object_get(run->cluster, "settings"),
 			"archive_command"));
+	postgres_user_value(&run->pg, "archive_library", "", library,
+	    sizeof(library));
 	found = backup_preview_json(&(struct backup_preview){ .nodes = nodes,
 	    .encrypted = strcspn(json_text(catalog.repo.given, "secret"),
 			     "\n") > 0,
 	    .backups = (json_int_t)catalog.count,
-	    .archive_command = own });
+	    .archive_command = own,
+	    .archive_library = library });
 	json_decref(nodes);
 	json_object_update_new(found,
 	    retention_predict(&catalog.repo.spec, json_array_get(info, 0),

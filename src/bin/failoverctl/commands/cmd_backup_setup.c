@@ -458,6 +458,13 @@ print_preview(struct backup_setup *s, FILE *out, char question[ERRMSG_MAX])
 	if (replaces)
 		text_append(question, ERRMSG_MAX,
 		    "The current archive_command will no longer run. ");
+	if (s->number == 0 && s->before == NULL &&
+	    s->preview.archive_library[0] != '\0') {
+		fprintf(out, "the current archive_library is: %s\n",
+		    s->preview.archive_library);
+		text_append(question, ERRMSG_MAX,
+		    "The current archive_library will be turned off. ");
+	}
 	text_append(question, ERRMSG_MAX, "%s", deletion);
 	if (s->before != NULL && !s->same)
 		text_append(question, ERRMSG_MAX,
