@@ -207,6 +207,13 @@ bool	postgres_user_value(const struct postgres *pg, const char *name,
 /* Reads a command of the user's; "", and false, for none or NO_ARCHIVE. */
 bool	postgres_user_command(const struct postgres *pg, const char *name,
 	    char *value, size_t size);
+/*
+ * Puts the primary's own command, "" for none, in the place of NO_ARCHIVE or of an
+ * earlier copy.  A value of the user's stays.  True if that changed the file, which
+ * then needs a reload.  [worker]
+ */
+bool	postgres_follow_archive_command(const struct postgres *pg,
+	    const char *command);
 /* Gives a new server what backups and logical replication need.  [worker] */
 int	postgres_set_up_new(const struct postgres *pg, char *errmsg);
 

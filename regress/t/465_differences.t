@@ -95,8 +95,43 @@ subtest 'settings' => sub {
 	    qr/^n3 .* overrides .*statement_timeout \(\S+postgresql.conf, line 1\)/m,
 	    'reload says that an edit is hidden');
 	warns(qr/\A\z/, 'no difference is left');
-	is($t->answer('n2', $segment), $before,
+	# With archive_mode on, the old primary's shutdown completes one file.
+	is(hex $t->answer('n2', $segment), hex($before) + 1,
 	    'no WAL switch has held up the first commits of the new primary');
+};
+
+subtest "standbys follow the primary's own archive_command" => sub {
+	my $archive = $t->scratch('archive');
+	my $has = sub {
+		my ($node, $command, $name) = @_;
+
+		ok($t->wait_until(sub { $t->answer($node, 'SHOW archive_command')
+		    eq $command }, 60, $name), $name);
+	};
+	my $alter = sub {
+		$t->psql('n2', "ALTER SYSTEM SET archive_command = '$_[0]'") // die;
+		$t->succeeds('reload');
+	};
+
+	mkdir $archive or die;
+	chmod 0777, $archive;
+	$alter->(': %p');
+	$has->($_, ': %p', "$_ copies it") for qw(n1 n3);
+	ok($t->wait_until(sub { $t->ctl_text('events') =~
+	    /n1: copies the primary's archive_command/ }, 60, 'the event'),
+	    'an event says so');
+	spew($t->path('n3', 'postgresql.conf'),
+	    $t->file('n3', 'postgresql.conf') =~ s/': %p'/': mine'/r);
+	$alter->("cp %p $archive/%f");
+	$has->('n1', "cp %p $archive/%f", 'a later edit is followed');
+	is($t->answer('n3', 'SHOW archive_command'), ': mine',
+	    'a copy that the user has edited stays');
+	$t->wait_healthy or BAIL_OUT('not healthy');
+	$t->succeeds(qw(switchover n1 --yes));
+	my $file = $t->answer('n1', q{SELECT pg_walfile_name(
+	    pg_create_restore_point('x')), pg_switch_wal()}) =~ s/\|.*//r;
+	ok($t->wait_until(sub { -e "$archive/$file" }, 60, 'the file'),
+	    'the next primary archives');
 };
 
 done_testing();

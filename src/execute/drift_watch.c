@@ -4,6 +4,11 @@
  * A round that cannot be completed leaves the previous result unchanged.  No
  * result is recorded while a change to the cluster-wide configuration is still
  * being applied.
+ *
+ * The primary's own archive_command is copied, or this node would discard its WAL
+ * once it is promoted.  It does not become the cluster's, since that would
+ * override the user's later edits, and have standbys push to an archive that may
+ * exist on one host only.
  */
 #include "execute/drift_watch.h"
 
@@ -16,6 +21,7 @@
 #include "core/corruption.h"
 #include "execute/execute.h"
 #include "execute/text_fetch.h"
+#include "host/postgres_setting.h"
 #include "lib/background.h"
 #include "lib/json_text.h"
 
@@ -44,7 +50,7 @@ struct drift_round {
 	 * primary's
 	 */
 	char *text;
-	bool compared, sorts_otherwise;
+	bool compared, sorts_otherwise, follows_archive, archive_has_changed;
 	char collations[COLLATIONS_TEXT_MAX];
 	int64_t primary_edited_us;
 	struct report_differences found;
@@ -122,6 +128,11 @@ compare_run(void *job, char *errmsg)
 	    round->collations, sizeof(round->collations));
 	round->primary_sorting = json_incref(json_object_get(primary,
 	    "sorting"));
+	if (round->follows_archive &&
+	    json_is_string(json_object_get(primary, "archive_command")))
+		round->archive_has_changed =
+		    postgres_follow_archive_command(&round->pg,
+			json_text(primary, "archive_command"));
 	json_decref(primary);
 	return 0;
 }
@@ -136,6 +147,12 @@ compare_done(void *job, const char *error)
 	const struct reign *reign = state_reign(&local->state);
 
 	(void)error;
+	if (round->archive_has_changed) {
+		execute_reload(watch->keeper->server->execute);
+		server_note_cut_short(watch->keeper->server,
+		    "copies the primary's archive_command to its "
+		    "postgresql.conf, for use after a failover");
+	}
 	json_decref(watch->primary_sorting);
 	watch->primary_sorting = round->primary_sorting;
 	watch->primary_epoch = round->epoch;
@@ -175,8 +192,14 @@ summarize_run(void *job, char *errmsg)
 {
 	struct drift_round *round = job;
 	json_t *scanned = round->watch->scanned;
+	char command[POSTGRES_VALUE_MAX];
 
 	(void)errmsg;
+	postgres_user_command(&round->pg, "archive_command", command,
+	    sizeof(command));
+	/* A command that is not UTF-8 is left out. */
+	json_object_set_new(round->summary, "archive_command",
+	    json_string(command));
 	drift_add_files(&round->pg, round->hba_is_wrong, round->summary);
 	if (round->scan)
 		drift_scan_databases(&round->pg, round->database, scanned);
@@ -252,6 +275,8 @@ begin_round(struct drift_watch *watch, struct drift_round *round)
 		.epoch = reign->epoch,
 		.version = watch->version,
 		.summary = json_object(),
+		.follows_archive = !server->watched.on &&
+		    local->state.settings.archive_command[0] == '\0',
 		.hba_is_wrong = own.hba_error[0] != '\0' };
 	snprintf(round->database, sizeof(round->database), "%s",
 	    probe_database(server->probe));

@@ -257,9 +257,8 @@ judge_archiving(const struct check_facts *f, struct check_finding *finding)
 	    strchr(f->setting[SETTING_archive_command], '%') != NULL)
 		say_of_setup(finding,
 		    "failoverctl config set archive_command='...'",
-		    "archive_command is set on this node only, not "
-		    "cluster-wide: a failover may leave a gap in the WAL "
-		    "archive");
+		    "archive_command is not a cluster setting: a failover may "
+		    "leave a gap in the WAL archive");
 }
 
 /* The command cannot be cut short: PostgreSQL exits if it is killed. */
