@@ -887,7 +887,7 @@ static const struct {
 	{ "tls-stays-in-silence", "a failure does not turn encryption off",
 	    "tls_outlasts_failures" },
 	{ "tls-of-all", "TLS is required only if every member is known to have it",
-	    "offered_tls_test" },
+	    "tls_outlasts_failures" },
 	{ "detach-when-lost", "no node walks out of a cluster that lives",
 	    "decide_member_test" },
 	{ "archive-lost-to-all", "no hole while an absent node may fill it",

@@ -161,8 +161,8 @@ fill_report(struct agent_services *services, struct report *report)
 	    node_served(services)->has_subscription;
 	if (node_served(services)->has_corrupt_pages)
 		report->more.integrity.pages = PAGES_CORRUPT;
-	report->more.tls.mode = node_served(services)->offered_tls;
-	report->more.tls.is_unknown = report->more.tls.mode != SSLMODE_PREFER &&
+	report->more.tls = node_served(services)->tls;
+	report->more.tls.is_unknown |= report->more.tls.mode != SSLMODE_PREFER &&
 	    report->pg_state != PG_RUNNING;
 	report->more.sorting.is_unchecked =
 	    node_served(services)->checks_collations;

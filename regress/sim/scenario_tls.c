@@ -20,14 +20,13 @@ scenario_tls_outlasts_failures(void)
 	propose(&(struct command){
 	    .type = CMD_LEVEL, .u.level = LEVEL_RECOVERY });
 	last = standby(1);
-	node_crash_host(last);
-	primary()->offered_tls = standby(0)->offered_tls = SSLMODE_VERIFY_FULL;
+	last->tls.is_unknown = true;
+	run_ms(1000);
+	primary()->tls.mode = standby(0)->tls.mode = SSLMODE_VERIFY_FULL;
 	run_ms(5000);
-	expect(mode() == SSLMODE_PREFER,
-	    "an absent node may lack a certificate");
-	last->offered_tls = SSLMODE_VERIFY_FULL;
-	node_boot_host(last);
-	run_ms(10000);
+	expect(mode() == SSLMODE_PREFER, "a node may yet lack a certificate");
+	last->tls = primary()->tls;
+	run_ms(2000);
 	expect(mode() == SSLMODE_VERIFY_FULL, "all nodes have the cluster's");
 	old = primary();
 	node_crash_host(old);
@@ -38,7 +37,7 @@ scenario_tls_outlasts_failures(void)
 		    "a failure lowers nothing");
 		run_ms(20);
 	}
-	last->offered_tls = SSLMODE_REQUIRE;
+	last->tls.mode = SSLMODE_REQUIRE;
 	run_ms(2000);
 	expect(mode() == SSLMODE_REQUIRE, "a certificate of the user's does");
 	end_well();

@@ -497,7 +497,7 @@ struct node {
 	uint64_t forgotten;		/* ... of one with this promise */
 	bool has_logical_slot, lacks_logical_slot, has_subscription;
 	bool has_corrupt_pages, sorts_otherwise;
-	uint8_t offered_tls; /* enum sslmode */
+	struct report_tls tls;
 	bool checks_collations;		/* and has no result yet */
 	bool configured_differently;	/* from the first primary */
 	bool rewinds_in_place;		/* as a program of before: half a rewind

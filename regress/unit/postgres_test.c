@@ -510,8 +510,13 @@ test_owned(void)
 	free(text);
 	pg.major = 17;
 	text = postgres_owned_text(&pg, &owned, errmsg);
-	ok(strstr(text, "sync_replication_slots = on\n"
-	    "hot_standby_feedback = on\n"
+	ok(strstr(text, "hot_standby_feedback") == NULL,
+	    "no feedback without a slot");
+	free(text);
+	owned.has_logical_slots = true;
+	text = postgres_owned_text(&pg, &owned, errmsg);
+	ok(strstr(text, "hot_standby_feedback = on\n"
+	    "sync_replication_slots = on\n"
 	    "synchronized_standby_slots = 'failoverd_n1'\n") != NULL &&
 	    strstr(text, "dbname=''postgres''") != NULL, "17 does");
 	free(text);

@@ -37,6 +37,7 @@ main(void)
 		server_ca_create("a", &other, errmsg) == 0 &&
 		state_apply_section(&state, &command, 1, errmsg),
 	    "a CA is stored");
+	state.settings.server_certificates = SWITCH_OFF;
 	ok(!server_ca_certificate(&state, pem) &&
 		server_ca_issue_for_gateway(&state, pem, errmsg) != 0,
 	    "it is unused while the setting is off");
