@@ -7,7 +7,7 @@
 #   docker compose exec db1 cat /secrets/password
 #
 # With POOLING=true, as in a file .env beside this one, the gateway pools the roles
-# in the setting pool_roles.
+# in the setting pool_roles.  POSTGRESQL names the image's major versions.
 
 name: failoverd
 
@@ -42,6 +42,8 @@ services:
     build:
       context: ../..
       dockerfile: contrib/container/Containerfile
+      args:
+        POSTGRESQL: "${POSTGRESQL:-17}"
     command:
       - sh
       - -ec

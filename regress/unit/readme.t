@@ -43,7 +43,7 @@ like($guide, qr/`\Q$_\E`/, "doc/CONTRIBUTING.md leads to $_")
     for glob '{contrib,regress}/{,*/}README';
 
 my $tutorial = join '', Manual::code_blocks(Manual::source('failover-tutorial.7'));
-my @commands = map { split /\n/ } Manual::code_blocks($readme{'By hand'});
+my @commands = map { split /(?: &&)?\n/ } Manual::code_blocks($readme{'By hand'});
 ok(scalar @commands, 'README.md has commands');
 like($tutorial, qr/^(?:#|n1\$|app#) \Q$_\E$/m, "... as the tutorial has them: $_")
     for @commands;
