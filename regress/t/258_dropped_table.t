@@ -112,7 +112,12 @@ for my $case ([ 'days', '-t days -t day1' ], [ 'day1', "-t day1 $sections" ]) {
 
 $t->sql('n1', 'DROP DATABASE shop WITH (FORCE)');
 meets(qr/"shop" does not exist/, 2);
-is(join('', map { type($_) } recipe('After DROP DATABASE')), '0  0  ', 'after DROP DATABASE, the recipe succeeds');
+my ($database) = recipe('After DROP DATABASE');
+$t->sql('n1', 'CREATE DATABASE shop');
+like(type($database), qr/^1 .*already exists/s, 'the recipe fails for a database that somebody has made anew');
+is(shop(q{SELECT to_regclass('orders') IS NULL}), 't', '... and does not fill it');
+$t->sql('n1', 'DROP DATABASE shop WITH (FORCE)');
+is(type($database), '0  ', 'after DROP DATABASE, the recipe succeeds');
 is_whole();
 is(shop(q{SELECT current_setting('work_mem'), has_database_privilege('public', 'shop', 'CONNECT')}), '7MB|f',
     '... and the database has its settings and privileges');

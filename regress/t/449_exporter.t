@@ -28,7 +28,7 @@ my @as_exporter = qw(setpriv --pdeathsig KILL --reuid prometheus --regid prometh
 $t->wait_sync('n2') or BAIL_OUT('not healthy');
 my ($exit, @said) = $t->run({ user => 1, timeout => 300, env => {
     PATH => $t->bin_dir . ':/usr/bin:/bin', FAILOVERD_CONFIG => $first->conf,
-    PGHOST => $first->run_dir, PGPORT => $first->pg_port } }, 'sh', '-ec', $commands);
+    PGHOST => $first->run_dir, PGPORT => $first->pg_port } }, 'sh', '-c', $commands);
 is($exit, 0, 'the commands succeed') or BAIL_OUT("@said");
 $t->wait_healthy or BAIL_OUT('not healthy');
 $t->sql('primary', 'CREATE TABLE private ()', q{CREATE ROLE shop PASSWORD 'hidden-word'});

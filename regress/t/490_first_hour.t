@@ -211,7 +211,7 @@ page_of
 my ($opening) = grep { /agent-restart/ } Manual::displays('failover-page.7', 'Access');
 like(page_of('127.0.0.1'), qr/"cluster":"sales"/, 'the page, on the host itself');
 like(page_of('n2.example.org'), qr/refused/, '... and for no other');
-$host{n2}->postgres_ok(join ' && ', split /\n/, $opening);
+$host{n2}->postgres_ok($opening);
 ok($lan->wait_until(sub { page_of('n2.example.org') =~ /"health":"healthy"/ }, 60,
     'the page'), '... until the port is opened');
 

@@ -132,13 +132,13 @@ subtest 'the page for a dropped table' => sub {
 	my @commands = map { $_->{line} } Manual::steps($page, 'A table was dropped');
 	my ($copy, $seen);
 
-	is(scalar @commands, 9, 'has five steps, a command for CASCADE, and three that t/258 runs');
+	is(scalar @commands, 8, 'has five steps, a command for CASCADE, and two that t/258 runs');
 	shop(primary(), 'CREATE VIEW large AS SELECT * FROM orders WHERE id > 99');
 	my ($time) = now(primary()) =~ / ([\d:.]+)/;
 	shop(primary(), 'DROP TABLE orders CASCADE');
 	for my $command (@commands[0 .. 3, 5, 4]) {
 		$seen = said(primary(), $command =~ s/14:31:50/$time/r =~ s/COPY/$copy/r);
-		like($seen, $command =~ /^diff/ ? qr/^1: .*< CREATE VIEW public.large/ :
+		like($seen, $command =~ /&& diff / ? qr/^1: .*< CREATE VIEW public.large/ :
 		    qr/^0: (?!.*ERROR)/, $command);
 		($copy) = $seen =~ /psql '([^']+)'/ if !defined $copy;
 	}

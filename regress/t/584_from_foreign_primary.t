@@ -19,7 +19,8 @@ my $lan = Host::lan(main => 0, managers => 1);
 my ($n1, $n2, $n3) = $lan->hosts('n1', 'n2', 'n3');
 my $dir = Managed::by_hand($lan, $n1, $n2, $n3);
 my ($major, $name) = $dir =~ m{/(\d+)/([^/]+)$};
-my $page = Takeover->new($lan, DIR => $dir, UNIT => "postgresql\@$major-$name");
+my $page = Takeover->new($lan, DIR => $dir, UNIT => "postgresql\@$major-$name",
+    pg_controldata => "/usr/lib/postgresql/$major/bin/pg_controldata");
 
 $n1->sql('CREATE TABLE moved AS SELECT generate_series(1, 1000)');
 $page->type('From a primary that failoverd cannot manage');

@@ -36,7 +36,7 @@ sub sql { return Podman::answer(@psql, '-c', $_[0]) }
 
 sub type
 {
-	my ($exit, $output) = run(qw(sh -ec), $_[0]);
+	my ($exit, $output) = run(qw(sh -c), $_[0]);
 
 	die "$_[0]: exit $exit\n$output\n" if $exit != 0;
 	return $output;
@@ -72,17 +72,16 @@ is(sql('SELECT max(id), min(id) FROM orders'), '2|1',
 type('docker compose up -d');
 type('docker compose exec db1 failoverctl wait');
 
-for my $node (reverse @nodes) {
-	type("docker compose up -d --no-deps --force-recreate $node && "
-	    . "docker compose exec $node failoverctl wait");
-}
+# No new image is built, so the containers must be replaced by force.
+type((Manual::displays('failover-deploy.7', 'Rolling out a new image'))[0] =~
+    s/^docker compose (?:build|run) .*\n//mgr =~ s/--no-deps \K(?=\$node)/--force-recreate /r);
 like(type('docker compose exec db1 failoverctl history'), qr/switchover/,
     'a primary hands over when its container is replaced');
 
 type('docker compose stop');
 is(podman_ok(qw(inspect --format {{.State.ExitCode}}), box($_)), 0,
     "$_ stops by itself") for 'db', @nodes;
-type('docker compose down; docker compose up -d');
+type('docker compose down && docker compose up -d');
 type('docker compose exec db1 failoverctl wait');
 is(sql('SELECT max(id), min(id) FROM orders'), '2|1', 'down and up keep the rows');
 
@@ -95,7 +94,7 @@ my $started = podman_ok(@started);
 	local $ENV{POOLING} = 'true';
 
 	type((Manual::displays('failover-deploy.7', 'Pooling in containers'))[0] =~
-	    s/^echo POOLING=true >>\.env\n//mr);
+	    s/^echo POOLING=true >>\.env &&\n//mr);
 	my @backend = (qw(psql -XAtqw postgresql://shop@127.0.0.1:5440/postgres -c),
 	    'SELECT pg_backend_pid()');
 	is(Podman::answer(@backend), Podman::answer(@backend),
@@ -108,7 +107,7 @@ my $file = sql('SELECT pg_walfile_name(pg_switch_wal())');
 await(sub { sql('SELECT last_archived_wal FROM pg_stat_archiver') ge $file },
     'the archive');
 my ($loss, $restore) = Manual::displays('failover-deploy.7', 'All data volumes are lost');
-type('docker compose down; docker volume rm ' . join ' ', map { "failoverd_$_" } @nodes);
+type('docker compose down && docker volume rm ' . join ' ', map { "failoverd_$_" } @nodes);
 type($loss);
 ok(await(sub { logs(box('db1')) =~ /already holds backups/ }, 'the reason'),
     'without their volumes, the nodes form no empty cluster');

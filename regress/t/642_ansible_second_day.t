@@ -96,7 +96,7 @@ is(as_client(q{SELECT pg_has_role('readers', 'usage'), public.uuid_nil() IS NOT 
 unlike($host{$_}->root_ok('journalctl; cat /var/log/postgresql/* /var/lib/failoverd/*.log; :'),
     qr/hidden-word|Neil.*\n.*SCRAM/, "the logs of $_ have no password") for sort keys %host;
 
-$host{n2}->root_ok("set -e\n" . (Manual::displays('failoverd.8', 'Alarms'))[0]);
+$host{n2}->root_ok((Manual::displays('failoverd.8', 'Alarms'))[0]) for 1, 2;
 $host{n3}->postgres_ok('failoverctl switchover n2 --yes');
 is($book->plays("a second run, after the manual's recipe for alarms"), 0, 'it changes nothing');
 like($host{n2}->read('/etc/failoverd/failoverd.conf'), qr/^hooks = /m, 'the hook stays');

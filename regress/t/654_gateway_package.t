@@ -79,9 +79,11 @@ unlike($own, qr/^0$/m, "the host's own proxies run");
 $n1->postgres_ok("mv $directory $directory.moved; ln -s gateway.moved $directory");
 refuses($n1, 'start', qr/not a link/, 'a link that postgres has made');
 
-$app->write($file, $n1->postgres_ok('failoverctl gateway config --pool'));
+my ($pool, $restart) = Manual::steps('failover-gateway.8', 'Pooling');
+$n1->postgres_ok($pool->{line});
+$app->write($_, $n1->postgres_ok('cat sales.conf')) for $file, 'sales.conf';
 refuses($app, 'reload', qr/needs a restart/, 'a change to pooling');
-$app->root_ok("systemctl restart $unit");
+$app->root_ok($restart->{line});
 soon(\&serves, 'a restart makes the change');
 
 # --- What a session outlives ------------------------------------------------

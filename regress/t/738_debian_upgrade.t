@@ -37,14 +37,20 @@ sub type
 		my ($host, $line) = ($host{$step->{on}}, $step->{line});
 
 		note("$step->{on}: $line");
-		if ($line eq 'reboot') {
-			$host->reboot;
-		} else {
-			note($host->typed_ok($step->{root} ? 'root' : 'postgres',
-			    "exec 2>&1; $line", timeout => 1800));
-		}
+		my $reboots = $line =~ s/ && reboot\z//;
+		note($host->typed_ok($step->{root} ? 'root' : 'postgres',
+		    "exec 2>&1; $line", timeout => 1800));
+		$host->reboot if $reboots;
 	}
 	return;
+}
+
+sub rebuild_indexes
+{
+	my @databases = @_;
+	my ($script) = grep { /REINDEX/ } Manual::displays('failover-configuration.7', 'Collations');
+
+	return type(map { +{ on => 'n2', line => $script =~ s/\bshop\b/$_/r } } @databases);
 }
 
 # Waits until status does, or does not, warn of the collations of a node.
@@ -129,6 +135,7 @@ for my $name (qw(n3 n2)) {
 my $file_of_index = q{psql -At shop -c "SELECT pg_relation_filenode('words_libc_key')"};
 my $old_file = $n1->postgres_ok($file_of_index);
 type(steps('Rebuild the indexes'));
+rebuild_indexes(qw(shop postgres template1));
 isnt($n2->postgres_ok($file_of_index), $old_file, 'the index of the C library is rebuilt');
 upgrade_host('n1', $n2);
 
@@ -144,6 +151,7 @@ my ($upgrade, @rest) = steps('Upgrade PostgreSQL');
 type($upgrade);
 like(($n2->postgres($check_indexes))[1], qr/invariant violated .*words_icu_key/,
     'the new ICU does make an index unsound');
+rebuild_indexes('shop');
 type(@rest);
 $writer->goes_on('on PostgreSQL 17');
 $lan->healthy($n2);

@@ -23,7 +23,7 @@ my ($suite) = $new =~ /\+(deb\d+)_/;
 my $dir = tempdir(DIR => $ENV{FAILOVERD_BUILD}, CLEANUP => 1);
 my $psql = 'psql -XAtq postgresql://shop:secret@127.0.0.1/shop -c';
 my ($section) = Host::slurp("$ENV{FAILOVERD_SRC}/README.md") =~ /^### By hand$(.*?)^## /ms;
-my @lines = map { split /\n/, s/10\.0\.0\./10.77.0./gr } Manual::code_blocks($section);
+my @blocks = map { s/10\.0\.0\./10.77.0./gr } Manual::code_blocks($section);
 
 chmod 0755, $dir;
 Package::repository("$dir/apt", $old, $new, Package::gateway($new));
@@ -44,22 +44,22 @@ sub as_root
 {
 	my ($host, $line) = @_;
 
-	return $host->root_ok($line =~ s{\./(\S+)_\*\.deb}{$1}r =~ s/^apt .*\K/ --yes/r,
+	return $host->root_ok($line =~ s{\./(\S+)_\*\.deb}{$1}r =~ s/^apt \w+\K/ --yes/r,
 	    timeout => 600);
 }
 
 sub type_readme
 {
 	my ($lan, $app, $n1, @others) = @_;
-	my $install = shift @lines;
+	my ($install, $init, $clone, $admit, $gateway) = @blocks;
 
 	as_root($_, $install) for $n1, @others;
-	my $said = $n1->postgres_ok(shift @lines);
+	my $said = $n1->postgres_ok($init);
 	$lan->set_timers($n1);
 	$_->postgres_ok(join ' && ', $said =~ /^ +((?:install|echo) .*)$/mg) for @others;
-	$n1->postgres_ok(shift @lines, terminal => 1, stdin => "y\n") until $lines[0] =~ /^apt /;
+	$n1->postgres_ok($_, terminal => 1, stdin => "y\ny\n", timeout => 600) for $clone, $admit;
 	$app->write('sales.conf', $n1->postgres_ok('cat sales.conf'));
-	as_root($app, $_) for @lines;
+	as_root($app, $gateway);
 }
 
 sub restore_table

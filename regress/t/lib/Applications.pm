@@ -90,13 +90,9 @@ sub type_step
 	my ($self, $step) = @_;
 	my ($host, $line) = ($self->host($step->{on}), $step->{line});
 
-	if (my ($file, $from, $to) = $line =~ /^\(copy (\S+) from (\w+) to (\S+)\)/) {
-		return $host->write($to, $self->host($from)->postgres_ok("cat $file"));
+	if (my ($file, $from, $to) = $line =~ /^\(copy (\S+) from (\w+)(?: to (\S+))?\)/) {
+		return $host->write($to // $file, $self->host($from)->postgres_ok("cat $file"));
 	}
-	# The manual says not to add the "http" line if the file already has
-	# it.
-	return if $line =~ /^echo '(http = .*)' >>(\S+)/ &&
-	    ($host->root("grep -qxF '$1' $2"))[0] == 0;
 	Package::bring($host, Package::current()) if $line =~ /\.deb\b/;
 	$line .= ' --yes' if $line =~ /^apt /;
 	$line =~ s{restrict,\.\.\.}{$self->host('n2')->postgres_ok(

@@ -138,7 +138,7 @@ sub steps
 
 	for (split /^(?=\w+[\$#] )/m, join '', map { code_blocks($_) } @blocks) {
 		my ($on, $prompt, $line, $output) = /\A(\w+)([\$#])[ ]
-		    (.*<<END\n(?s:.*?)^END | (?:.*\\\n)*.*)\n((?s:.*))/mx or
+		    ((?:.*\\\n)* (?:.*<<END\n(?s:.*?)^END | .*))\n((?s:.*))/mx or
 		    die "no prompt in: $_";
 
 		push @steps, map { { on => $_, root => $prompt eq '#',

@@ -25,7 +25,7 @@ use Test::More;
 use Host;
 use Manual;
 
-my $asks = qr/^failoverctl (adopt(?!.*dry-run)|init --adopt|clone-standby|remove|detach)/;
+my $asks = qr/\bfailoverctl (?:adopt(?!.*dry-run)|init --adopt|clone-standby|remove|detach)/;
 
 sub new
 {
@@ -42,8 +42,8 @@ sub lines
 	my ($part) = grep { $_->{title} eq $title }
 	    Manual::parts(Manual::source('failover-takeover.7')) or
 	    die "no section $title\n";
-	my @lines = map { /^(\w+[\$#] .*)/mg } Manual::code_blocks($part->{text}) or
-	    die "no commands in $title\n";
+	my @lines = map { /^(\w+[\$#] .*)/mg } map { s/\\\n +//gr }
+	    Manual::code_blocks($part->{text}) or die "no commands in $title\n";
 
 	return @lines;
 }
@@ -108,11 +108,12 @@ sub type_line
 	if ($line =~ /clone-standby (\w+)/) {
 		$self->host($1)->postgres_ok("install -d -m 700 ~/.ssh; $self->{key}");
 	}
-	# Retry a failed pg_autoctl, because its monitor accepts one change at
-	# a time.
+	my $answers = "y\n" x (() = $line =~ /$asks/g);
+	# As the page says, repeat a failed pg_autoctl, and wait for an empty list.
 	$self->{lan}->wait_until(sub {
 		@answer = $host->typed($prompt eq '#' ? 'root' : 'postgres', $line,
-		    $line =~ $asks ? (terminal => 1, stdin => "y\n") : ());
+		    $answers ? (terminal => 1, stdin => $answers) : ());
+		return $answer[1] !~ /\S/ if $line =~ /SHOW synchronous_standby_names/;
 		return $answer[0] == 0 || $line !~ /^pg_autoctl/;
 	}, 30, $line);
 	$self->{lan}->set_timers($host)
@@ -131,7 +132,7 @@ sub type
 	my $seen = '';
 
 	for my $printed (lines($title)) {
-		my $typed = $printed =~ s/\b(DIR|UNIT|n\d)\b/$words{$1} \/\/ $1/ger;
+		my $typed = $printed =~ s/\b(DIR|LSN|UNIT|n\d|pg_controldata)\b/$words{$1} \/\/ $1/ger;
 		my ($name, $prompt, $line) = $typed =~ /^(\w+)(.) (.*)/;
 		my ($exit, @said) = $self->type_line($self->host($name), $prompt, $line,
 		    $option{adopting});
@@ -139,6 +140,7 @@ sub type
 
 		is($exit, 0, $typed) or diag($out);
 		$seen .= $out;
+		$words{LSN} = $1 if $out =~ /^Latest checkpoint location: *(\S+)/m;
 		$option{each}->($typed) if $option{each};
 	}
 	return $seen;
