@@ -26,11 +26,16 @@ my @as_exporter = qw(setpriv --pdeathsig KILL --reuid prometheus --regid prometh
     --clear-groups);
 
 $t->wait_sync('n2') or BAIL_OUT('not healthy');
+my $ledger = $t->ledger;
+$ledger->wait_more(5, 60) or BAIL_OUT('the application does not write');
 my ($exit, @said) = $t->run({ user => 1, timeout => 300, env => {
     PATH => $t->bin_dir . ':/usr/bin:/bin', FAILOVERD_CONFIG => $first->conf,
     PGHOST => $first->run_dir, PGPORT => $first->pg_port } }, 'sh', '-c', $commands);
 is($exit, 0, 'the commands succeed') or BAIL_OUT("@said");
 $t->wait_healthy or BAIL_OUT('not healthy');
+ok($ledger->wait_more(5, 60), '... while an application writes');
+$ledger->stop;
+is_deeply([ $ledger->lost('primary') ], [], '... which loses no commit');
 $t->sql('primary', 'CREATE TABLE private ()', q{CREATE ROLE shop PASSWORD 'hidden-word'});
 
 # The exporter's user may be unable to read the sources.

@@ -13,6 +13,7 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use Host;
+use HostWriter;
 use Managed;
 use Takeover;
 
@@ -21,6 +22,7 @@ my @nodes = $lan->hosts('n1', 'n2', 'n3');
 my ($n1, $n2, $n3) = @nodes;
 my $dir = Managed::by_hand($lan, @nodes);
 my $page = Takeover->new($lan, DIR => $dir);
+my $writer = HostWriter->start($lan, $n3, @nodes);
 my @before = map { $page->snapshot($_, 1) } @nodes;
 my $adopt = 'failoverctl --yes adopt n1';
 
@@ -142,6 +144,9 @@ subtest 'given back after the primary has raised a limit' => sub {
 	Managed::streaming($lan, $n1, 2);
 	is($_->sql($limit), 120, "$_->{name} runs with it") for $n2, $n3;
 };
+
+$writer->goes_on('after all that');
+$writer->finish($n1);
 
 subtest 'observed by a token' => sub {
 	$n1->postgres_ok('failoverctl --yes remove n3');
