@@ -40,6 +40,8 @@ struct drift_watch {
 	/* the "sorting" of the primary's last summary, and that primary's epoch */
 	json_t *primary_sorting;
 	uint64_t primary_epoch;
+	uint64_t
+	    archiving_epoch; /* the last in which the primary had a command */
 	struct report_sorting sorting;
 	uint64_t damage_epoch; /* this epoch while indexes are suspect, or 0 */
 	/* epoch and configuration version for which "found" is valid */

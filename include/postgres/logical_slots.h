@@ -94,7 +94,7 @@ struct logical_round {
 	struct logical_list originals;
 
 	/* These are the results. */
-	bool is_idle; /* Nothing can change until PostgreSQL is restarted. */
+	bool is_idle; /* No slot can be made until a server is restarted. */
 	bool has_compared; /* The primary has answered. */
 	bool awaits_consumers, has_slots;
 	char event[TEXT_MAX_LEN + 1]; /* what was done to a slot, or "" */

@@ -19,20 +19,12 @@ use Test::More;
 
 use FailoverdTest;
 
-my $t = FailoverdTest->new->up;
+my $t = FailoverdTest->new(settings => { copy_logical_slots => 'off' })->up;
 my @names = qw(n1 n2 n3);
 $t->wait_sync(qw(n2 n3)) or die "no synchronous standbys\n";
 my $version = $t->answer('n1', 'SHOW server_version_num');
 
-for my $name (@names) {
-	my $path = $t->node($name)->data_dir . '/postgresql.conf';
-
-	open my $file, '>>', $path or die "$path: $!\n";
-	print $file "wal_level = logical\n";
-	close $file or die "$path: $!\n";
-}
-my ($exit, $out, $err) = $t->ctl('restart', '--rolling', '--yes');
-is($exit, 0, 'wal_level is logical') or diag("$out$err");
+my ($exit, $out, $err);
 $t->wait_healthy or die "not healthy\n";
 defined $t->psql('primary', 'CREATE TABLE orders (n int)', 20) or
     die "no table: $t->{psql_error}\n";

@@ -10,7 +10,6 @@ use warnings;
 use Digest::SHA qw(hmac_sha256 hmac_sha256_hex);
 use FindBin;
 use lib "$FindBin::Bin/lib";
-use IO::Socket::INET;
 use JSON::PP qw(encode_json);
 use Test::More;
 
@@ -94,13 +93,11 @@ sub replicates
 sub greeting
 {
 	my ($address, $options) = @_;
-	my $socket = IO::Socket::INET->new(PeerAddr => '127.0.0.1:' . $n1->pg_port,
-	    LocalAddr => $address) or die "$address: $@\n";
 	my $startup = pack('N', 196608) . "user\0failoverd_replication\0$options\0";
+	my $sent = file('startup', pack('N', 4 + length $startup) . $startup . "X\0\0\0\4");
 
-	print {$socket} pack('N', 4 + length $startup), $startup;
-	read $socket, my $type, 1;
-	return $type;
+	return substr +($t->run({ stdin => $sent }, qw(openssl s_client -quiet -starttls
+	    postgres -bind), "$address:0", '127.0.0.1:' . $n1->pg_port))[1], 0, 1;
 }
 
 mkdir $t->scratch($_) for qw(state state/secrets);

@@ -34,7 +34,7 @@ sub streams_with
 	my ($mode, $name) = @_;
 	my $old = $n2->answer('SELECT pid FROM pg_stat_wal_receiver') || 0;
 
-	$n2->answer("SELECT pg_terminate_backend($old)");
+	$n1->answer('SELECT pg_terminate_backend(pid) FROM pg_stat_replication');
 	return comes_to($n2, "SELECT conninfo FROM pg_stat_wal_receiver WHERE pid <> $old
 	    AND status = 'streaming'", qr/sslmode=$mode /, $name);
 }

@@ -89,7 +89,7 @@ subtest 'the role of the agents' => sub {
 	    'is dropped');
 	ok($t->wait_until(sub { (sql($primary, 'postgres', 'SELECT '
 	    . 'string_agg(DISTINCT usename, $$ $$) FROM pg_stat_activity '
-	    . "WHERE application_name = 'failoverd'") // '') eq
+	    . "WHERE application_name = 'failoverd' AND client_addr IS NULL") // '') eq
 	    'failoverd_agent' }, 60, 'the role'),
 	    'it is made again, and they come in as it');
 	is($t->primary, $primary, 'nobody took over for that');

@@ -90,7 +90,7 @@ for ([ "hostssl all app all $scram\nhostnossl all app all reject", 0, 0 ],
 $t->scram_sql('REVOKE CONNECT ON DATABASE "my shop" FROM PUBLIC');
 ok($t->gets(qr/FATAL|ERROR|timeout/, 'SELECT 1', "dbname='my shop' connect_timeout=2"),
     "the pool's open connections do not outlast REVOKE CONNECT");
-$t->scram_sql('DROP DATABASE "my shop" WITH (FORCE)');
+$t->sql('primary', 'DROP DATABASE "my shop" WITH (FORCE)');
 
 # --- Planned work -----------------------------------------------------------
 

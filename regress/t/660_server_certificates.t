@@ -14,7 +14,7 @@ use ConfigTest;
 use FailoverdTest qw(slurp);
 use ServerCa;
 
-my $t = ConfigTest->new(nodes => 1)->up;
+my $t = ConfigTest->new(nodes => 1, settings => { server_certificates => 'off' })->up;
 my ($n1, $n2) = ($t->node('n1'), $t->bare_host('n2'));
 my $dir = $n1->dir;
 my $ip = '127.0.0.77';

@@ -15,7 +15,8 @@ use Test::More;
 use FailoverdTest qw(slurp);
 use GatewayTest;
 
-my $t = GatewayTest->new(nodes => 1)->up;
+my $t = GatewayTest->new(settings => { server_certificates => 'off' },
+    nodes => 1)->up;
 my ($minor) = ($t->run({}, qw(pgbouncer --version)))[1] =~ /^PgBouncer 1\.(\d+)/;
 
 sub set_password
@@ -55,7 +56,7 @@ like($t->query('SELECT 1', 'sslmode=require'), qr/does not support SSL/,
 $t->configure('app', $file, "pool_require_tls = true;\n");
 $t->signal('app', 'HUP');
 ok($t->gets(GatewayTest::NOT_SERVED, 'SELECT 1'), '... so with pool_require_tls it admits nobody');
-ok($t->warns('gateways', qr/needs the setting server_certificates/), '... and status says why');
+ok($t->warns('gateways', qr/server_certificates is off/), '... and status says why');
 $t->order(qw(config set server_certificates=on --yes));
 ok($t->gets(qr/^1$/, 'SELECT 1', 'sslmode=require'), 'with both, a client with TLS gets in');
 like($t->query('SELECT 1', 'sslmode=disable'), qr/SSL required/, '... and one without does not');

@@ -14,7 +14,7 @@ use Test::More;
 
 use LogicalTest;
 
-my $t = LogicalTest->new->up;
+my $t = LogicalTest->new(settings => { copy_logical_slots => 'off' })->up;
 my $create = "SELECT pg_create_logical_replication_slot('cdc', 'test_decoding')";
 my $count = "SELECT count(*) FROM pg_replication_slots WHERE plugin <> ''";
 
@@ -98,8 +98,7 @@ subtest 'a copy needs the saved snapshot and the mappings' => sub {
 	    'VACUUM FULL pg_attribute', 'VACUUM FULL pg_class',
 	    "SELECT pg_terminate_backend($first)", 'CHECKPOINT');
 	waitpid $_, 0 for @open;
-	like($t->command(qw(config set copy_logical_slots=on)),
-	    qr/hot_standby_feedback.*restarted/s, 'the setting says what it does');
+	$t->command(qw(config unset copy_logical_slots));
 	$t->wait_copied;
 	$t->sql('INSERT INTO orders VALUES (3)', 'ALTER TABLE orders DROP t', 'VACUUM');
 	my $old = $t->fail_primary('postmaster');

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/state.h"
 #include "net/wire.h"
 
 #define FRAME_HEAD	5u	/* u32 length, u8 type */
@@ -16,7 +17,7 @@
 static int
 say(const char *node, const char *cluster)
 {
-	struct peer_hello hello = { .level = 1, .agent_start = 1 };
+	struct peer_hello hello = { .level = LEVEL_NEWEST, .agent_start = 1 };
 	uint8_t memory[2048];
 	struct buf head, buf;
 

@@ -233,9 +233,15 @@ gateway_facts_for_pool(const struct gateway_facts *facts, const char *host)
 		errmsg) != 0)
 		log_error("gateway", "%s", errmsg);
 	json_object_set_new(pool, "certificate", json_string(pem));
+	/* While the coordinator's agent is older, no CA is made yet. */
 	json_object_set_new(pool, "clear_rules",
 	    json_pack("o?",
-		find_clear_rules(json_object_get(pool, "clear_rules"), host)));
+		pem[0] == '\0' &&
+			facts->parts->local->state.settings
+			    .server_certificates ?
+		    NULL :
+		    find_clear_rules(json_object_get(pool, "clear_rules"),
+			host)));
 	json_object_set_new(pool, "mark",
 	    json_integer((json_int_t)facts->pool_mark));
 	return json_pack("{s:o}", "pool", pool);

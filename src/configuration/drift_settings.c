@@ -81,7 +81,7 @@ is_compared(const char *name)
 	 * because it only raises them or leaves the user's value alone.
 	 */
 	static const char *const of_user[] = { "wal_level", "wal_keep_size",
-		"max_*", "wal_*_timeout", NULL };
+		"max_*", "wal_*_timeout", "archive_library", NULL };
 
 	if (drift_is_trust_file(name))
 		return true;

@@ -51,6 +51,7 @@ struct drift_round {
 	 */
 	char *text;
 	bool compared, sorts_otherwise, follows_archive, archive_has_changed;
+	bool archives, has_archived; /* this epoch's primary, now and before */
 	char collations[COLLATIONS_TEXT_MAX];
 	int64_t primary_edited_us;
 	struct report_differences found;
@@ -128,7 +129,10 @@ compare_run(void *job, char *errmsg)
 	    round->collations, sizeof(round->collations));
 	round->primary_sorting = json_incref(json_object_get(primary,
 	    "sorting"));
+	round->archives = json_text(primary, "archive_command")[0] != '\0';
+	/* A new primary without a command may only have missed its copy. */
 	if (round->follows_archive &&
+	    (round->archives || round->has_archived) &&
 	    json_is_string(json_object_get(primary, "archive_command")))
 		round->archive_has_changed =
 		    postgres_follow_archive_command(&round->pg,
@@ -147,6 +151,8 @@ compare_done(void *job, const char *error)
 	const struct reign *reign = state_reign(&local->state);
 
 	(void)error;
+	if (round->archives)
+		watch->archiving_epoch = round->epoch;
 	if (round->archive_has_changed) {
 		execute_reload(watch->keeper->server->execute);
 		server_note_cut_short(watch->keeper->server,
@@ -275,6 +281,7 @@ begin_round(struct drift_watch *watch, struct drift_round *round)
 		.epoch = reign->epoch,
 		.version = watch->version,
 		.summary = json_object(),
+		.has_archived = watch->archiving_epoch == reign->epoch,
 		.follows_archive = !server->watched.on &&
 		    local->state.settings.archive_command[0] == '\0',
 		.hba_is_wrong = own.hba_error[0] != '\0' };

@@ -16,6 +16,7 @@
 #include "lib/background.h"
 #include "lib/clock.h"
 
+#define QUIET_MS 5000
 #define ROUND_MS 1000
 /* For HURRY_MS after a change, rounds follow each other within SOON_MS. */
 #define HURRY_MS 15000
@@ -43,6 +44,7 @@ struct logical_watch {
 	pid_t judged_postmaster;
 	uint32_t own_copies;
 	size_t originals;
+	bool is_idle;
 	int64_t lost_ms, ahead_ms;
 };
 
@@ -205,7 +207,8 @@ round_done(void *job, const char *error)
 	watch->epoch = round->epoch;
 	watch->judged_postmaster = watch->postmaster;
 	watch->own_copies = round->own_copies;
-	watch->originals = round->is_idle ? 0 : round->originals.count;
+	watch->originals = round->originals.count;
+	watch->is_idle = round->is_idle;
 	watch->lost_ms = round->lost_ms;
 	watch->ahead_ms = round->ahead_ms;
 	if (round->has_compared) {
@@ -313,6 +316,10 @@ logical_watch_turn(struct server *server)
 		wait_ms = 0;
 	} else if (is_in_a_hurry(watch))
 		wait_ms = SOON_MS;
+	else if (watch->round.is_idle ||
+	    (is_primary && !watch->round.sets_failover &&
+		!watch->round.awaits_consumers))
+		wait_ms = QUIET_MS;
 	if (monotime_diff_ms(local->now, watch->begun) >= wait_ms)
 		begin_round(watch, is_primary, streams);
 }
@@ -324,7 +331,7 @@ logical_watch_is_pending(const struct server *server, monotime_t since)
 {
 	const struct logical_watch *watch = server->logical;
 
-	return watch != NULL &&
+	return watch != NULL && !watch->is_idle &&
 	    (watch->originals > 0 || keeps_copies(server->local)) &&
 	    (monotime_before(watch->compared, since) ||
 		watch->uncopied[0] != '\0');

@@ -87,15 +87,17 @@ postgres_conninfo(const struct postgres *pg, const char *host,
 	/*
 	 * With channel binding, the server that holds the certificate must prove
 	 * that it knows the role's verifier.  libpq would reject the server CA's
-	 * certificates if the user's home had the revocation list of another CA.
+	 * certificates if the user's home had the revocation list of another CA,
+	 * and a server may reject a client certificate that libpq finds there.
 	 */
 	snprintf(constants, sizeof(constants),
 	    " connect_timeout=5"
 	    " tcp_user_timeout=5000 keepalives=1 keepalives_idle=2"
 	    " keepalives_interval=1 keepalives_count=3 sslmode=%s"
-	    " gssencmode=disable%s%s",
+	    " gssencmode=disable%s%s%s",
 	    sslmode_name(mode),
 	    mode != SSLMODE_PREFER ? " channel_binding=require" : "",
+	    mode != pg->tls.mode ? " sslcert=" TLS_NO_FILE : "",
 	    replication_tls_uses_server_ca(&pg->tls) ? " sslcrl=" TLS_NO_FILE :
 						       "");
 	if ((address == NULL || address[0] == '\0') &&

@@ -253,11 +253,7 @@ sub set_parameters
 sub bring_up
 {
 	my ($self, @args) = @_;
-	my ($exit, $out, $err) = $self->sandbox({ timeout => 240 }, 'up', @args,
-	    (map { ('--set', "$_=$self->{settings}{$_}") }
-	    sort keys %{$self->{settings}}),
-	    (map { ('--conf', "$_=$self->{conf}{$_}") }
-	    sort keys %{$self->{conf}}));
+	my ($exit, $out, $err) = $self->sandbox({ timeout => 240 }, 'up', @args);
 
 	$self->{up_output} = $out . $err;
 	die "the cluster does not come up:\n$out$err" if $exit != 0;
@@ -267,10 +263,13 @@ sub bring_up
 sub up
 {
 	my ($self, @args) = @_;
+	my ($settings, $conf) = @{$self}{qw(settings conf)};
+	my @first = ((map { ('--set', "$_=$settings->{$_}") } sort keys %$settings),
+	    (map { ('--conf', "$_=$conf->{$_}") } sort keys %$conf));
 	local $ENV{SANDBOX_INITDB} = $self->initdb_copy;
 
-	$self->bring_up('--nodes', 1)->set_parameters if $self->{parameters};
-	return $self->bring_up('--nodes', $self->{nodes}, @args);
+	$self->bring_up('--nodes', 1, splice @first)->set_parameters if $self->{parameters};
+	return $self->bring_up('--nodes', $self->{nodes}, @args, @first);
 }
 
 sub node

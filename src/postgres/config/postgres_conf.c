@@ -26,6 +26,7 @@
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
+#include "lib/harmless.h"
 #include "lib/log.h"
 #include "postgres/command_line.h"
 #include "postgres/postgres_cluster_files.h"
@@ -361,6 +362,8 @@ postgres_follow_archive_command(const struct postgres *pg, const char *command)
 {
 	char value[POSTGRES_VALUE_MAX], errmsg[ERRMSG_MAX] = "";
 	struct following f = { value, command[0] != '\0' ? command : NO_ARCHIVE };
+	char shown[HARMLESS_SIZE];
+	struct stat st;
 	int result;
 
 	/* With "always" the standby would archive beside the primary. */
@@ -371,7 +374,19 @@ postgres_follow_archive_command(const struct postgres *pg, const char *command)
 	    strcmp(value, f.wanted) == 0)
 		return false;
 	result = postgres_edit(pg->config_file, (struct config_edit){
-	    put_followed, &f, .mode = 0600 }, errmsg);
+	    put_followed, &f, .dry_run = true }, errmsg);
+	/* Debian lets everybody read the file, unlike postgresql.auto.conf. */
+	if (result > 0 && strcmp(harmless_command(f.wanted, shown), f.wanted) != 0 &&
+	    stat(pg->config_file, &st) == 0 && (st.st_mode & S_IROTH) != 0) {
+		log_warning("act", "closing \"%s\" to other users, because "
+		    "archive_command may have a secret", pg->config_file);
+		if (chmod(pg->config_file, st.st_mode & (S_IRWXU | S_IRWXG)) != 0)
+			result = file_fail(errmsg, "change the mode of",
+			    pg->config_file);
+	}
+	if (result > 0)
+		result = postgres_edit(pg->config_file, (struct config_edit){
+		    put_followed, &f, .mode = 0600 }, errmsg);
 	if (result == -1)
 		log_warning("act", "could not copy the primary's "
 		    "archive_command: %s", errmsg);

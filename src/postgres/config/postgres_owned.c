@@ -439,8 +439,16 @@ put_archive(struct text_buffer *out, const struct postgres *pg,
 	const char *command = owned->archive_command;
 	char line[4096], here[2048];
 
-	if (command == NULL)
+	if (command == NULL) {
+		/* From version 16 on, a library excludes any command. */
+		postgres_user_value(pg, "archive_command", "", line,
+		    sizeof(line));
+		if (strcmp(line, NO_ARCHIVE) == 0 &&
+		    postgres_user_command(pg, "archive_library", line,
+			sizeof(line)))
+			postgres_put_setting(out, "archive_command", "");
 		return 0;
+	}
 	postgres_user_value(pg, "archive_mode", "", line, sizeof(line));
 	if (owned->archive_mode && strcasecmp(line, "always") != 0)
 		text_add(out, "archive_mode = on\n");

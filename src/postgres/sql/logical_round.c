@@ -15,6 +15,7 @@
 #include "lib/fail.h"
 #include "lib/log.h"
 #include "logical_internal.h"
+#include "postgres/control_file.h"
 #include "postgres/postgres_agent_access.h"
 
 /* A slot must be this old before a standby is restarted for it. */
@@ -298,6 +299,8 @@ ask_for_copy(struct logical_round *round, const struct local_facts *facts,
 
 	if (!facts->is_logical)
 		return "wal_level is not logical on the standby";
+	if (round->pg.major >= 17)
+		return "the primary's agent has yet to set failover = true";
 	if (!facts->is_recent)
 		return "copies need a minor version of PostgreSQL from May "
 		       "2025 or later";
@@ -477,7 +480,8 @@ logical_run_round(struct logical_round *round)
 	    &round->report.ahead);
 	result = read_local(round, &facts, errmsg);
 	/* From version 19 on, any server can get a logical slot. */
-	round->is_idle = result == 0 && !facts.is_logical && !round->copies &&
+	round->is_idle = result == 0 && !facts.is_logical &&
+	    !(round->copies && control_file_is_logical(round->pg.data_dir)) &&
 	    round->pg.major < 19;
 	if (result == 0 && (round->is_primary || round->is_idle))
 		run_on_primary(round, &facts);
