@@ -51,6 +51,7 @@ struct give_work {
 	struct former_servers servers;
 	/* the server may be started read-write */
 	bool leads;
+	bool keeps_certificate; /* see postgres_plain.h */
 };
 
 #endif

@@ -31,6 +31,8 @@ struct x509_st;
 /* Makes the row of a new CA. */
 int server_ca_create(const char *cluster, struct section_row *row,
     char *errmsg);
+/* Returns true if the user has set server_certificates=on or server_names. */
+bool server_ca_was_asked_for(const struct settings *settings);
 /* Returns false if server_certificates is off, or there is no CA yet. */
 bool server_ca_certificate(const struct state *state, char pem[PEM_MAX]);
 /*

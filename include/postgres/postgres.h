@@ -202,6 +202,8 @@ void	postgres_start_word(const struct postgres *pg, char *word,
 bool	postgres_user_value(const struct postgres *pg, const char *name,
 	    const char *def, char *value, size_t size);
 
+/* The first line of a postgresql.conf that postgres_set_up_new() has seen. */
+#define NEW_CLUSTER_MARK "# With these, logical replication and backups need no restart later."
 /* This archive_command lets archive_mode be on while there is no archive. */
 #define NO_ARCHIVE	"true"
 /* Reads a command of the user's; "", and false, for none or NO_ARCHIVE. */

@@ -8,6 +8,8 @@
 #include "postgres/postgres.h"
 
 struct postgres_plain {
+	/* The caller sets this to server_ca_was_asked_for(). */
+	bool keeps_certificate;
 	/* one line per change to the user's files */
 	char changes[4096];
 	/* names of the user's remaining slots: "a, b" */

@@ -59,7 +59,7 @@ $life->whole('it listens on its own address, archives, and has slots',
 	>/dev/null; psql -qc \"BEGIN; INSERT INTO p VALUES (1);
 	PREPARE TRANSACTION 'xa-1'\"",
     start => 'true',
-    says => qr/1 prepared transaction.*the logical slot "cdc" will be lost/s,
+    says => qr/1 prepared transaction/,
     adopted => sub {
 	is($_[0]->sql("SELECT count(*) FROM pg_prepared_xacts, "
 	    . "pg_replication_slots WHERE slot_name IN ('barman', 'cdc')"),

@@ -17,6 +17,7 @@
 #include "handover_internal.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "net/server_ca.h"
 
 #define FALLS_MAX 3
 #define START_MS  5000 /* time allowed for the postmaster to start */
@@ -192,6 +193,8 @@ move(struct execute *ex, enum task_kind kind, const char *name)
 	    (work = execute_work_new(ex, kind, sizeof(*work))) == NULL)
 		return false;
 	work->leads = ex->order.leads || ex->order.kind == ORDER_PRIMARY;
+	work->keeps_certificate =
+	    server_ca_was_asked_for(&ex->local->state.settings);
 	work->work.outlasts_order = true;
 	adopt_fill_servers(ex, &work->servers);
 	execute_work(&work->work, name, moved);

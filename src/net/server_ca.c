@@ -105,6 +105,13 @@ server_ca_create(const char *cluster, struct section_row *row, char *errmsg)
 	return 0;
 }
 
+bool
+server_ca_was_asked_for(const struct settings *settings)
+{
+	return settings->server_certificates == SWITCH_ON ||
+	    settings->server_names[0] != '\0';
+}
+
 static bool
 find_row(const struct state *state, struct section_row *row)
 {

@@ -21,6 +21,7 @@
 #include "lib/owner.h"
 #include "membership/bootstrap.h"
 #include "membership/secrets.h"
+#include "net/server_ca.h"
 #include "pgbackrest/messages.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_plain.h"
@@ -205,6 +206,8 @@ give_back(struct request *r)
 	g->conf = r->local->conf;
 	g->managed = is_managed(r);
 	g->lost = has_other_members(r);
+	g->plain.keeps_certificate =
+	    server_ca_was_asked_for(&r->local->state.settings);
 	g->refreshes = request_flag_arg(r, "refresh");
 	g->system_identifier = r->local->state.system_identifier;
 	if (is_member(r))

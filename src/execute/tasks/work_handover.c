@@ -167,7 +167,9 @@ static int
 give_files(const struct postgres *pg, const struct give_work *give,
     char *errmsg)
 {
-	struct postgres_plain plain = { "", "" };
+	struct postgres_plain plain = {
+		.keeps_certificate = give->keeps_certificate
+	};
 	char command[POSTGRES_VALUE_MAX];
 
 	(void)postgres_find_setting(pg->owned_file, "archive_command", NULL,

@@ -1,9 +1,8 @@
 /*
  * postgres_conf.c - our marks in the user's files.
  *
- * Owns one include and the first archive_command in postgresql.conf, Debian's
- * start.conf, the record that disables the unit of an RPM, and settings of ours
- * in postgresql.auto.conf.
+ * Owns one include in postgresql.conf, Debian's start.conf, the record that
+ * disables the unit of an RPM, and settings of ours in postgresql.auto.conf.
  * Must never change anything else of the user's, nor replace a file that
  * somebody is saving.
  */
@@ -20,13 +19,11 @@
 
 #include "core/archive_command.h"
 #include "core/mutant.h"
-#include "core/texts.h"
 #include "host/package_unit.h"
 #include "host/postgres_setting.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
-#include "lib/harmless.h"
 #include "lib/log.h"
 #include "postgres/command_line.h"
 #include "postgres/postgres_cluster_files.h"
@@ -321,115 +318,6 @@ take_files(const struct postgres *pg, struct changes *changes)
 		    files.config_before);
 	return result != 0 ? result : change_file(changes, files.auto_conf,
 	    take_auto_conf, files.auto_before);
-}
-
-/* The hash tells a line of ours from one whose value the user has edited. */
-static void
-put_archive_line(struct text_buffer *out, const char *command)
-{
-	text_add(out, "archive_command = ");
-	text_add_quoted(out, QUOTE_SETTING, command);
-	if (strcmp(command, NO_ARCHIVE) == 0)
-		text_add(out, "\t# This keeps no WAL.\n");
-	else
-		text_add(out, "\t# failoverd copies this from the primary "
-		    "(%08x).\n", (unsigned)fnv_add_text(FNV_BEGIN, command));
-}
-
-struct following {
-	const char *in_effect, *wanted;
-};
-
-static int
-put_followed(void *arg, const char *text, struct text_buffer *out)
-{
-	const struct following *f = arg;
-	struct text_buffer ours = { 0 };
-
-	put_archive_line(&ours, f->in_effect);
-	CONFIG_EACH_LINE(line, text)
-		if (ours.text != NULL &&
-		    strncmp(line.text, ours.text, strlen(ours.text)) == 0)
-			put_archive_line(out, f->wanted);
-		else
-			postgres_put_line(out, &line);
-	free(ours.text);
-	return text != NULL ? 0 : FILE_BEING_SAVED;
-}
-
-bool
-postgres_follow_archive_command(const struct postgres *pg, const char *command)
-{
-	char value[POSTGRES_VALUE_MAX], errmsg[ERRMSG_MAX] = "";
-	struct following f = { value, command[0] != '\0' ? command : NO_ARCHIVE };
-	char shown[HARMLESS_SIZE];
-	struct stat st;
-	int result;
-
-	/* With "always" the standby would archive beside the primary. */
-	postgres_user_value(pg, "archive_mode", "", value, sizeof(value));
-	if (strcasecmp(value, "always") == 0 ||
-	    postgres_user_command(pg, "archive_library", value, sizeof(value)) ||
-	    !postgres_user_value(pg, "archive_command", "", value, sizeof(value)) ||
-	    strcmp(value, f.wanted) == 0)
-		return false;
-	result = postgres_edit(pg->config_file, (struct config_edit){
-	    put_followed, &f, .dry_run = true }, errmsg);
-	/* Debian lets everybody read the file, unlike postgresql.auto.conf. */
-	if (result > 0 && strcmp(harmless_command(f.wanted, shown), f.wanted) != 0 &&
-	    stat(pg->config_file, &st) == 0 && (st.st_mode & S_IROTH) != 0) {
-		log_warning("act", "closing \"%s\" to other users, because "
-		    "archive_command may have a secret", pg->config_file);
-		if (chmod(pg->config_file, st.st_mode & (S_IRWXU | S_IRWXG)) != 0)
-			result = file_fail(errmsg, "change the mode of",
-			    pg->config_file);
-	}
-	if (result > 0)
-		result = postgres_edit(pg->config_file, (struct config_edit){
-		    put_followed, &f, .mode = 0600 }, errmsg);
-	if (result == -1)
-		log_warning("act", "could not copy the primary's "
-		    "archive_command: %s", errmsg);
-	return result > 0;
-}
-
-/* The lines come first, so that any setting of the user's overrides them. */
-static int
-put_first_settings(void *arg, const char *text, struct text_buffer *out)
-{
-	const struct postgres *pg = ((struct changes *)arg)->pg;
-	char value[16];
-
-	text_add(out, "# With these, logical replication and backups need no "
-	    "restart later.\nwal_level = logical\n");
-	if (!postgres_user_value(pg, "archive_mode", "", value, sizeof(value)) &&
-	    !postgres_user_value(pg, "archive_library", "", value, sizeof(value)) &&
-	    !postgres_user_value(pg, "archive_command", "", value, sizeof(value))) {
-		text_add(out, "archive_mode = on\n");
-		put_archive_line(out, NO_ARCHIVE);
-	}
-	text_add(out, "\n%s", text != NULL ? text : "");
-	return 0;
-}
-
-int
-postgres_set_up_new(const struct postgres *pg, char *errmsg)
-{
-	const struct user_files files = user_files_of(pg);
-	struct changes list = { .patience_ms = FILE_PATIENTLY_MS, .pg = pg,
-	    .errmsg = errmsg };
-
-	return change_file(&list, files.config, put_first_settings, NULL);
-}
-
-bool
-postgres_user_command(const struct postgres *pg, const char *name, char *value,
-    size_t size)
-{
-	postgres_user_value(pg, name, "", value, size);
-	if (strcmp(value, NO_ARCHIVE) == 0)
-		value[0] = '\0';
-	return value[0] != '\0';
 }
 
 int

@@ -6,14 +6,18 @@
  */
 #include "postgres/postgres_plain.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/slot_copy_rule.h"
 #include "core/texts.h"
 #include "host/postgres_setting.h"
+#include "host/postgres_value.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "postgres/hba_rules.h"
+#include "postgres/postgres_access.h"
 #include "postgres/postgres_agent_access.h"
 #include "postgres/postgres_tls.h"
 #include "postgres/private_server.h"
@@ -94,13 +98,55 @@ look_at_slots(const struct postgres *pg, struct postgres_plain *plain,
 	return walk.result;
 }
 
-/* Applications may need the issued certificate, so it becomes the user's own. */
+/* Returns true if a hostssl rule would match nothing with the user's own settings. */
+static bool
+do_rules_need_certificate(const struct postgres *pg)
+{
+	char ssl[16], errmsg[ERRMSG_MAX], *text = NULL;
+	struct hba_rules rules = { 0 };
+	bool needs = false;
+
+	postgres_user_value(pg, "ssl", "off", ssl, sizeof(ssl));
+	if (postgres_boolean(ssl) != 1 &&
+	    postgres_access_read(pg->user_hba_file, pg->major, &text, errmsg) ==
+		0)
+		(void)hba_rules_parse(&rules, text, false, errmsg);
+	for (size_t i = 0; i < rules.count; i++)
+		needs |= strcmp(rules.rules[i].type, "hostssl") == 0;
+	hba_rules_free(&rules);
+	free(text);
+	return needs;
+}
+
+/* An adopted server gets its former TLS back, unless something relies on ours. */
+static bool
+is_certificate_needed(const struct postgres *pg,
+    const struct postgres_plain *plain)
+{
+	char *text = NULL;
+	const bool was_new = file_load(pg->config_file, &text, NULL) == 0 &&
+	    strstr(text, NEW_CLUSTER_MARK) != NULL;
+
+	free(text);
+	return was_new || plain->keeps_certificate ||
+	    postgres_tls_source(pg) == TLS_SOURCE_MISSING ||
+	    do_rules_need_certificate(pg);
+}
+
+/* A certificate that applications may need becomes the user's own. */
 static int
 leave_certificate(const struct postgres *pg, struct postgres_plain *plain,
     char *errmsg)
 {
 	const char *data = pg->data_dir;
 
+	if (!is_certificate_needed(pg, plain)) {
+		text_append(plain->changes, sizeof(plain->changes),
+		    "TLS is as your own configuration has it, without the "
+		    "cluster's "
+		    "certificate\n");
+		return file_remove(TLS_ISSUED_PATH(pg), errmsg);
+	}
 	if (file_copy(TLS_ISSUED_PATH(pg), PATH_JOIN(data, LEFT_FILE),
 		errmsg) ||
 	    postgres_alter_system(data, "ssl_key_file", LEFT_FILE, errmsg) ||
