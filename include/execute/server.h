@@ -169,6 +169,9 @@ struct server {
 	monotime_t stopping;
 	/* when the shutdown checkpoint was seen */
 	monotime_t checkpointed;
+	/* See postgres_senders_progress(), and when that last changed. */
+	uint64_t sent;
+	monotime_t last_sent;
 	/* Where the WAL of a primary ends that has only to exit; 0 = not so far. */
 	lsn_t last_wal;
 	bool reading_stop;

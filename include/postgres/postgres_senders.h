@@ -23,5 +23,7 @@ bool postgres_sender_blocks_stop(const char *title, lsn_t sent, lsn_t *own);
  * number, or -1 on error.  [worker]
  */
 int postgres_end_blocking_senders(pid_t postmaster);
+/* Returns a number that changes while any walsender sends WAL or exits. */
+uint64_t postgres_senders_progress(pid_t postmaster);
 
 #endif

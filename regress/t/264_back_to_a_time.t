@@ -16,7 +16,7 @@ use Test::More;
 use BackupTest;
 use FailoverdTest qw(slurp);
 
-my $t = BackupTest->new(nodes => 3)->up;
+my $t = BackupTest->new(nodes => 3, parameters => { archive_mode => 'off' })->up;
 my $w1 = $t->node('w1');
 my $place = $w1->dir . '/my backups';
 my $ledger = $t->ledger({ rate => 10 });

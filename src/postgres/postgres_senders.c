@@ -63,23 +63,46 @@ take_child(pid_t pid, const void *arg)
 		children->each[children->count++].pid = pid;
 }
 
+static int
+read_children(pid_t postmaster, struct children *list)
+{
+	char title[512];
+
+	if (procfs_children(-1, postmaster, take_child, &list) < 0)
+		return -1;
+	for (int i = 0; i < list->count; i++) {
+		file_read_proc(list->each[i].pid, "cmdline", title,
+		    sizeof(title));
+		(void)postgres_sender_blocks_stop(title, (lsn_t){ 0 },
+		    &list->each[i].sent);
+	}
+	return 0;
+}
+
+uint64_t
+postgres_senders_progress(pid_t postmaster)
+{
+	struct children list = { .count = 0 };
+	uint64_t sum = 0;
+
+	(void)read_children(postmaster, &list);
+	for (int i = 0; i < list.count; i++)
+		sum += list.each[i].sent.value;
+	return sum;
+}
+
 int
 postgres_end_blocking_senders(pid_t postmaster)
 {
-	struct children list = { .count = 0 }, *children = &list;
+	struct children list = { .count = 0 };
 	lsn_t most = { 0 }, own;
 	char title[512];
 	int i, ended = 0;
 
-	if (procfs_children(-1, postmaster, take_child, &children) < 0)
+	if (read_children(postmaster, &list) != 0)
 		return -1;
-	for (i = 0; i < list.count; i++) {
-		file_read_proc(list.each[i].pid, "cmdline", title,
-		    sizeof(title));
-		(void)postgres_sender_blocks_stop(title, most,
-		    &list.each[i].sent);
+	for (i = 0; i < list.count; i++)
 		most = lsn_max(most, list.each[i].sent);
-	}
 	clock_pause_ms(STILL_MS);
 	for (i = 0; i < list.count; i++) {
 		file_read_proc(list.each[i].pid, "cmdline", title,

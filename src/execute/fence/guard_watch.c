@@ -496,8 +496,14 @@ stop_run(struct task *task)
 
 	work->checkpointed = postgres_read_control(&work->pg, &control,
 	    errmsg) == 0 && control.shut_down;
-	if (work->checkpointed)
+	if (work->checkpointed) {
+		const uint64_t before = work->sent;
+
 		(void)postgres_end_silent_connections(work->postmaster);
+		/* With archive_mode, the rest of a WAL file has to be sent too. */
+		work->sent = postgres_senders_progress(work->postmaster);
+		work->end = work->end && work->sent == before;
+	}
 	if (work->checkpointed && work->end)
 		work->ended = postgres_end_walsenders(work->postmaster);
 	else if (!work->checkpointed && work->end_holders)
@@ -522,6 +528,9 @@ stop_looked(struct task *task)
 	if (work->checkpointed &&
 	    monotime_is_never(server->checkpointed))
 		server->checkpointed = local_clock(server->local);
+	if (work->sent != server->sent)
+		server->last_sent = local_clock(server->local);
+	server->sent = work->sent;
 	if (lsn_is_known(work->last_wal) && server->stops_for_job &&
 	    server->was_answering && server->status.state == GUARD_STOPPING &&
 	    server->status.postmaster_pid == work->postmaster) {
@@ -603,7 +612,10 @@ guarded_beat(struct server *server)
 				server->stopping) >= patience_ms;
 	work->end = !monotime_is_never(server->checkpointed) &&
 	    monotime_diff_ms(server->local->now, server->checkpointed) >=
+		patience_ms &&
+	    monotime_diff_ms(server->local->now, server->last_sent) >=
 		patience_ms;
+	work->sent = server->sent;
 	work->end_archiver = may_end_archiver(server);
 	work->archiver_patience_ms = archived_is_kept(&server->local->state) ? 0 :
 	    server->local->state.settings.promote_timeout_ms / 3;

@@ -84,6 +84,7 @@ struct stop_work {
 	int64_t archiver_patience_ms; /* for one file */
 	bool checkpointed;	      /* the shutdown checkpoint is written */
 	lsn_t last_wal;		      /* its end, if no archiver needs time */
+	uint64_t sent;		      /* see postgres_senders_progress() */
 	int holders, ended;
 };
 
