@@ -45,6 +45,8 @@ enum statement_kind {
 	SQL_SWITCH_WAL,
 	/* returns a row with the WAL file that the user's archiver is yet to take */
 	SQL_AWAIT_ARCHIVER,
+	/* returns a row while the current WAL file is still being filled */
+	SQL_FILL_WAL,
 	/*
 	 * Commits a transaction.  Returns the insert LSN before the commit and
 	 * the transaction id.

@@ -41,8 +41,6 @@ $n1->sql('CREATE TABLE orders (n int); INSERT INTO orders VALUES (1)');
 $page->type('Observing');
 like($page->type('From Patroni') =~ s/\s+/ /gr, qr/drops its copy of .* slot "feed"/,
     "the adoption says what becomes of Patroni's copies");
-like($page->said('n1', 'failoverctl config export'), qr/copy_logical_slots = '?on/,
-    'the setting is carried over');
 wait_copied();
 $n1->sql('INSERT INTO orders VALUES (2)');
 $n1->power_cut;

@@ -13,7 +13,7 @@ use Test::More;
 
 use ArchiveTest;
 
-my $t = ArchiveTest->new(parameters => { archive_mode => 'on' })->up;
+my $t = ArchiveTest->new(parameters => { archive_command => '' })->up;
 my ($archive, $hangs) = ($t->archive, $t->scratch('hangs'));
 
 # The command writes half a file, and would report success if its child were killed.

@@ -73,7 +73,9 @@ struct slots_run {
 struct archive_part {
 	struct { /* the wait ahead of a stop; see archiver_stop.c */
 		uint64_t index; /* of the order */
-		bool is_over;
+		bool is_over, is_filled;
+		unsigned fills;
+		monotime_t filling_since;
 		char file[WAL_NAME_MAX];
 	} stop;
 	struct archiver archiver;

@@ -1,5 +1,6 @@
 /*
- * archiver_stop.c - waits for the archiver while clients can still write.
+ * archiver_stop.c - does a shutdown's work for the archive while clients can still
+ * write.
  *
  * A shutdown waits for the archiver too, but guard_watch.c cuts that short.  The
  * cluster archives the rest later if archive_command is its own.  Otherwise nobody
@@ -26,6 +27,60 @@
 	"  true)).size IS NOT NULL"                                            \
 	" AND (last_failed_time > greatest(last_archived_time,"                \
 	"  now() - interval '2 s')) IS NOT TRUE"
+
+/*
+ * With archive_mode, a shutdown pads the current WAL file, and clients wait until
+ * a standby has all of it.  So the file is filled beforehand, but for a megabyte, in
+ * pieces that hold up no commit for long.  Consumers of this database would get the
+ * messages.  The result is 't' after a piece, and 'f' while a standby is behind.
+ */
+#define FILL_SQL                                                               \
+	"SELECT CASE WHEN is_behind THEN false ELSE pg_logical_emit_message("  \
+	"  true, 'failoverd', repeat(' ', least(room - 1000000, "              \
+	"4000000)::int))"                                                      \
+	"  IS NOT NULL END, set_config('synchronous_commit', 'local', true)"   \
+	" FROM pg_size_bytes(current_setting('wal_segment_size')) size,"       \
+	" LATERAL (SELECT size - (pg_current_wal_insert_lsn() - '0/0') % size" \
+	"  AS room, EXISTS (SELECT FROM pg_stat_get_wal_senders()"             \
+	"   WHERE sync_priority > 0"                                           \
+	"   AND pg_current_wal_flush_lsn() - flush_lsn > 500000) AS "          \
+	"is_behind) w"                                                         \
+	" WHERE current_setting('archive_mode') <> 'off' AND size <= 2 ^ 24"   \
+	" AND (room > 1500000 OR is_behind) AND NOT EXISTS (SELECT"            \
+	"  FROM pg_replication_slots WHERE database = current_database())"
+#define FILLS_MAX    4
+#define FILL_MS	     5000
+#define FILL_POLL_MS 10
+
+static void
+filled(struct execute *ex, const char *error, int row_count, int column_count,
+    const char *const *rows)
+{
+	struct archive_part *part = ex->archive;
+
+	/* Clients have begun the next file if one piece more is needed. */
+	part->stop.is_filled = error != NULL || row_count != 1 ||
+	    column_count != 2 || rows[0] == NULL ||
+	    (rows[0][0] == 't' && ++part->stop.fills > FILLS_MAX);
+	if (!part->stop.is_filled)
+		execute_again(ex, FILL_POLL_MS);
+}
+
+static bool
+fills_wal_file(struct execute *ex)
+{
+	struct archive_part *part = ex->archive;
+
+	if (monotime_is_never(part->stop.filling_since))
+		part->stop.filling_since = ex->local->now;
+	if (part->stop.is_filled ||
+	    monotime_diff_ms(ex->local->now, part->stop.filling_since) >
+		FILL_MS)
+		return false;
+	execute_sql(ex, "fill the WAL file", SQL_FILL_WAL, FILL_SQL, 0, NULL,
+	    SQL_MS, filled);
+	return true;
+}
 
 static void
 file_read(struct execute *ex, const char *error, int row_count,
@@ -94,11 +149,15 @@ archiver_delays_stop(struct execute *ex)
 		part->stop.index = ex->order.index;
 		part->stop.is_over = state_replacing_job(state) != NULL;
 		part->stop.file[0] = '\0';
+		/* A node that leaves has no time for this. */
+		part->stop.is_filled = part->stop.is_over || ex->local->leaving;
+		part->stop.fills = 0;
+		part->stop.filling_since = monotime_never();
 	}
 	if (part->stop.is_over)
-		return false;
+		return fills_wal_file(ex);
 	if (!archived_is_kept(state))
 		return awaits_users_archiver(ex, is_late);
 	part->stop.is_over = is_late || !awaits_command(ex);
-	return !part->stop.is_over;
+	return !part->stop.is_over || fills_wal_file(ex);
 }
