@@ -72,16 +72,17 @@ $t->leads_to('primary') or die "the released gateway does not work\n";
 comes_to('preferred', 1, 'the release prefers one standby');
 # The database "copy" subscribes to "postgres", so the cluster plays both parts.
 my $publisher = join ' ', 'user=feed password=feed dbname=postgres',
-    'target_session_attrs=read-write port=5432',
-    'host=' . join ',', map { $_->address } $t->nodes;
+    'target_session_attrs=read-write',
+    'host=' . join(',', map { $_->address } $t->nodes),
+    'port=' . join(',', map { $_->pg_port } $t->nodes);
 $t->order(qw(hba add --before 1), 'host postgres,copy feed 10.77.0.0/16 scram-sha-256');
 $t->scram_sql(q{CREATE ROLE feed SUPERUSER LOGIN PASSWORD 'feed';
     ALTER TABLE visits REPLICA IDENTITY FULL; CREATE PUBLICATION p FOR TABLE visits});
 $t->sql('primary', $_) for 'CREATE DATABASE copy',
     q{SELECT pg_create_logical_replication_slot('feed', 'pgoutput')};
-in_copy('CREATE TABLE visits (client int, n int)');
-in_copy("CREATE SUBSCRIPTION feed CONNECTION '$publisher' PUBLICATION p "
-    . 'WITH (create_slot = false)');
+is(in_copy($_), '', substr $_, 0, 24) or die "stopped\n"
+    for 'CREATE TABLE visits (client int, n int)', "CREATE SUBSCRIPTION feed "
+    . "CONNECTION '$publisher' PUBLICATION p WITH (create_slot = false)";
 $t->start_busy_client;
 
 install($present);
@@ -101,7 +102,8 @@ is($t->failures_in(sub {
 	$t->order(qw(switchover --yes));
 }), 0, 'no request fails meanwhile, or in a switchover');
 my $visits = $t->sql('primary', 'SELECT n FROM visits');
-ok($t->wait_until(sub { in_copy('SELECT n FROM visits') > $visits }, 90, 'the copy'),
+ok($t->wait_until(sub { in_copy("SELECT n > $visits FROM visits") eq 't' }, 90,
+    'the copy'),
     'the consumer goes on at the new primary');
 
 $t->order(qw(config set durability=preferred sync_standbys=1 server_certificates=off
