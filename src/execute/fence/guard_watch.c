@@ -13,6 +13,7 @@
 #include "core/mutant.h"
 #include "execute/lease_client.h"
 #include "guard/watchdog.h"
+#include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "lib/path.h"
@@ -480,6 +481,20 @@ archiver_advances(const struct stop_work *work)
 	    (time(NULL) - st.st_mtime) * 1000 < work->archiver_patience_ms;
 }
 
+/* The archiver of a new cluster keeps nothing until it is given a command. */
+static bool
+archiver_has_work(const struct stop_work *work)
+{
+	char value[POSTGRES_VALUE_MAX];
+
+	return postgres_has_archiver(work->postmaster) &&
+	    (work->cluster_archives ||
+	    postgres_user_command(&work->pg, "archive_command", value,
+	    sizeof(value)) ||
+	    postgres_user_command(&work->pg, "archive_library", value,
+	    sizeof(value)));
+}
+
 /*
  * Before it writes the shutdown checkpoint, a fast stop waits for consumers of
  * logical replication, and after it until every standby that is connected has
@@ -512,8 +527,7 @@ stop_run(struct task *task)
 		work->archiver_ended = postgres_end_archiver(work->postmaster,
 		    work->end && work->ended == 0);
 	if (work->checkpointed && (work->end_archiver ?
-	    work->archiver_patience_ms == 0 :
-	    !postgres_has_archiver(work->postmaster)))
+	    work->archiver_patience_ms == 0 : !archiver_has_work(work)))
 		work->last_wal = control.shutdown_end_lsn;
 	return 0;
 }
@@ -616,6 +630,8 @@ guarded_beat(struct server *server)
 	    monotime_diff_ms(server->local->now, server->last_sent) >=
 		patience_ms;
 	work->sent = server->sent;
+	work->cluster_archives =
+	    server->local->state.settings.archive_command[0] != '\0';
 	work->end_archiver = may_end_archiver(server);
 	work->archiver_patience_ms = archived_is_kept(&server->local->state) ? 0 :
 	    server->local->state.settings.promote_timeout_ms / 3;

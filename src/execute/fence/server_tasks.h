@@ -80,7 +80,7 @@ struct stop_work {
 	bool end_holders;
 	/* after the checkpoint, terminate all walsenders */
 	bool end;
-	bool end_archiver, archiver_ended;
+	bool cluster_archives, end_archiver, archiver_ended;
 	int64_t archiver_patience_ms; /* for one file */
 	bool checkpointed;	      /* the shutdown checkpoint is written */
 	lsn_t last_wal;		      /* its end, if no archiver needs time */
