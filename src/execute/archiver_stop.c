@@ -35,19 +35,20 @@
  * messages.  The result is 't' after a piece, and 'f' while a standby is behind.
  */
 #define FILL_SQL                                                               \
-	"SELECT CASE WHEN is_behind THEN false ELSE pg_logical_emit_message("  \
-	"  true, 'failoverd', repeat(' ', least(room - 1000000, "              \
-	"4000000)::int))"                                                      \
-	"  IS NOT NULL END, set_config('synchronous_commit', 'local', true)"   \
+	"SELECT CASE WHEN is_behind THEN false"                                \
+	"  ELSE pg_logical_emit_message(true, 'failoverd',"                    \
+	"   repeat(' ', least(room - 1000000, 4000000)::int)) IS NOT NULL"     \
+	"  END, set_config('synchronous_commit', 'local', true)"               \
 	" FROM pg_size_bytes(current_setting('wal_segment_size')) size,"       \
 	" LATERAL (SELECT size - (pg_current_wal_insert_lsn() - '0/0') % size" \
 	"  AS room, EXISTS (SELECT FROM pg_stat_get_wal_senders()"             \
 	"   WHERE sync_priority > 0"                                           \
-	"   AND pg_current_wal_flush_lsn() - flush_lsn > 500000) AS "          \
-	"is_behind) w"                                                         \
+	"   AND pg_current_wal_flush_lsn() - flush_lsn > 500000)"              \
+	"  AS is_behind) w"                                                    \
 	" WHERE current_setting('archive_mode') <> 'off' AND size <= 2 ^ 24"   \
 	" AND (room > 1500000 OR is_behind) AND NOT EXISTS (SELECT"            \
-	"  FROM pg_replication_slots WHERE database = current_database())"
+	"  FROM pg_get_replication_slots(),"                                   \
+	"   pg_stat_get_activity(pg_backend_pid()) WHERE datoid = datid)"
 #define FILLS_MAX    4
 #define FILL_MS	     5000
 #define FILL_POLL_MS 10
