@@ -11,8 +11,6 @@
 
 #include "execute/server.h"
 
-#define SUBSCRIPTIONS_HELD "failoverd.subscriptions_held"
-
 /* Initialize this by zeroing it and setting server, which must outlive it. */
 struct subscription_watch {
 	struct server *server;

@@ -52,6 +52,8 @@ struct postgres {
 
 /* In owned.conf: the cluster's command, as it was set. */
 #define POSTGRES_ARCHIVE_MARK "failoverd.archive_command"
+/* See execute/subscription_watch.h. */
+#define SUBSCRIPTIONS_HELD "failoverd.subscriptions_held"
 
 #define REPLICATION_ROLE "failoverd_replication"
 #define AGENT_ROLE	 "failoverd_agent"	/* also names the ident map */

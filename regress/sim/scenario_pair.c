@@ -96,6 +96,7 @@ scenario_lost_after_switchover(void)
 {
 	expect_clean("three/switchover/primary-off");
 	expect_clean("three/switchover/coordinator-off");
+	expect_clean("witness/switchover/primary-off");
 }
 
 void

@@ -634,10 +634,10 @@ test_archive(void)
 	archived(CHECK_PASS, "", "");
 	facts.archive_command[0] = '\0';
 	set(SETTING_archive_command, "push %p");
-	archived(CHECK_WARN, "not cluster-wide", "config set");
+	archived(CHECK_WARN, "not a cluster setting", "config set");
 	is_text(findings[CHECK_ARCHIVE].topic, "setup", "... as its own subject");
 	strcpy(facts.logged_error, "push: not found");
-	archived(CHECK_WARN, "not cluster-wide", "config set");
+	archived(CHECK_WARN, "not a cluster setting", "config set");
 	facts.unarchived_ms = 45000;
 	archived(CHECK_WARN, "last error: push: not found", "");
 	is_text(findings[CHECK_ARCHIVE].topic, "", "... so a failure is news");

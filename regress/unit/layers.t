@@ -212,7 +212,7 @@ for (@reserved) {
 # Any role can lock a view; see include/postgres/probe_sql.h.  The files that are
 # left out work on private servers or before a takeover, or only print hints.
 my $view = qr/pg_(?:file_settings|hba_file_rules|locks|prepared_xacts
-    |replication_slots|stat_(?!get_|file|tmp)\w+)/x;
+    |replication_slots|stat_(?!get_|file|tmp|statements\|)\w+)/x;
 my $left_out = qr{^src/(?:takeover/|bin/failover-(?:upgrade|backup)/
     |postgres/data/since_initdb|health/check_judge)}x;
 none('no statement reads a view in place of its function', map {

@@ -14,7 +14,6 @@
 
 #include "configuration/configuration_node.h"
 #include "execute/guard_link.h"
-#include "execute/subscription_watch.h"
 #include "host/postgres_setting.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
