@@ -126,6 +126,7 @@ scenario_promoted_while_stopping(void)
 {
 	expect_clean("witness/stop-primary/primary-hangs");
 	expect_clean("witness/primary-loses-files/stop-standby");
+	expect_clean("three/stop-primary/primary-crashes");
 }
 
 static bool

@@ -119,7 +119,13 @@ is_too_early(const struct execute *ex)
 	if (run->short_of_room == 0 ||
 	    free_bytes(ex) > run->free_bytes + bytes_worth_a_try(run->error))
 		wait_ms = REWIND_AGAIN_MS;
+	/* The source was just promoted, and its commits may wait for this node. */
+	if (run->source_is_early && monotime_diff_ms(ex->local->now,
+	    ex->order_since) < REWIND_AGAIN_MS)
+		wait_ms = REWIND_AGAIN_MS / 10;
+	/* An attempt under an earlier order says nothing about this source. */
 	return !monotime_is_never(run->ended) &&
+	    monotime_diff_ms(run->ended, ex->order_since) >= 0 &&
 	    monotime_diff_ms(ex->local->now, run->ended) <
 	    (wait_ms < ROOM_LONGEST_MS ? wait_ms : ROOM_LONGEST_MS);
 }
@@ -305,6 +311,7 @@ marked(struct work *work)
 
 	ex->markers_known = false;
 	archiver_kept(ex, &rewind->keep);
+	part->rewind.source_is_early = rewind->early;
 	if (rewind->unasked) {
 		source_is_silent(ex, rewind);
 		return;

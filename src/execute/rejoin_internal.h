@@ -56,6 +56,7 @@ struct rewind_run {
 	unsigned errors; /* failures although the source was reachable */
 	/* end of the last attempt that changed nothing */
 	monotime_t ended;
+	bool source_is_early; /* It was still on its former timeline. */
 	char error[TEXT_MAX_LEN + 1];
 	struct rejoin_wal kept; /* the diverged WAL that was last saved */
 	unsigned short_of_room; /* attempts in a row that lacked disk space */
