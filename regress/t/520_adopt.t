@@ -46,6 +46,6 @@ $life->whole('sessions are read-only and serializable',
 	\"search_path = app\" \"statement_timeout = 20s\" >>$conf
 	sed -i \"1i hostssl all all samenet md5\" " . Adoption::DIR
 	. '/pg_hba.conf',
-    again => 1);
+    hostssl => 1, again => 1);
 
 done_testing;

@@ -47,7 +47,8 @@ $life->whole('pg_hba.conf has grown for years',
 	printf 'local all all trust\\r\\nhost all all 127.0.0.1/32 trust\\r\\n'
 	for i in \$(seq 2000); do
 	    printf 'host app%s u%s 10.1.1.1/32 scram-sha-256\\r\\n' \$i \$i
-	done; printf 'hostssl all all samenet md5'; } >$dir/pg_hba.conf");
+	done; printf 'hostssl all all samenet md5'; } >$dir/pg_hba.conf",
+    hostssl => 1);
 
 $life->whole('a superuser that nobody guesses, in a database of his own',
     setup => "initdb -N -A trust -U \"Dr Who\" -E SQL_ASCII --locale=C -D $dir \\

@@ -12,6 +12,7 @@
 #	    port => 5433, user => 'admin',	how clients connect
 #	    init => '--set ...',		options of init
 #	    again => 1,				adopt a second time after detach
+#	    hostssl => 1,			a rule keeps TLS on after detach
 #	    says => qr/.../);			expected output of the dry run
 #
 # whole() runs a subtest.  It checks that the dry run changes nothing, adopts
@@ -179,8 +180,10 @@ sub detach
 	    $n1->postgres($start // 'false');
 	Test::More::is($exit, 0, 'the command that it prints starts it') or
 	    Test::More::diag($start // 'none', $out, $err);
-	Test::More::is(differences($before, snapshot($case, $n1)), '',
-	    'files, settings and roles are as they were');
+	my $changed = differences($before, snapshot($case, $n1));
+	Test::More::is(scalar($changed =~ s/^\+ssl(?:_cert_file|_key_file)?\b.*\n//mg),
+	    6, 'TLS stays on for the hostssl rule') if $case->{hostssl};
+	Test::More::is($changed, '', 'files, settings and roles are as they were');
 	Test::More::is($n1->root_ok("find /etc/postgresql /srv/pg -name "
 	    . "'*before-failoverd*' -o -name 'failoverd_*' -o -name "
 	    . "'*.conf.tmp'"), '', 'nothing of ours is left');
