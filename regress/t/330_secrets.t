@@ -270,7 +270,7 @@ my ($invited, $token, $note) = $t->ctl('invite', 'n4');
 is($invited, 0, 'invite') or diag($token, $note);
 chomp $token;
 like($token, qr/\Afailoverd-[\w-]+\z/, 'the token alone is on stdout');
-like($note, qr/failoverctl join TOKEN/, 'and what to do');
+like($note, qr/echo TOKEN \| failoverctl join -/, 'and what to do');
 $secrets->learn->{$token} = 'the token';
 
 sub

@@ -55,6 +55,9 @@ ok(!-e $n2->conf, 'nothing was created');
 $n1->freeze('agent');
 like(ctl('join', $token, @place, qw(--timeout 1)), qr/^4 .*stopped waiting/,
     '--timeout ends the wait for a silent cluster');
+like(run('sh', '-c', '"$@" & until pgrep -P $! || ! kill -0 $!; do :; done; '
+    . 'tr "\0" " " </proc/$!/cmdline; wait', 'sh', $t->failoverctl, 'join', $token, @place,
+    qw(--timeout 3)), qr/ join x{100,} /, 'other users do not see the token meanwhile');
 $n1->thaw;
 like(ctl('join', $token, @place, '--verify', '--max-rate', '900 MB'),
     qr/^0 n2 is a member/, 'join') or die "there is no standby\n";

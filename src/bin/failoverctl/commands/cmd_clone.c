@@ -452,9 +452,11 @@ read_token(const char *word, char text[TOKEN_TEXT_MAX], struct token *token,
 	memset(text, 0, TOKEN_TEXT_MAX);
 	if (strcmp(word, "-") == 0)
 		(void)file_read_all(STDIN_FILENO, text, TOKEN_TEXT_MAX - 1);
-	else if (access(word, F_OK) != 0 && strchr(word, '/') == NULL)
+	else if (access(word, F_OK) != 0 && strchr(word, '/') == NULL) {
 		snprintf(text, TOKEN_TEXT_MAX, "%s", word);
-	else if (file_read_text(word, text, TOKEN_TEXT_MAX, errmsg) != 0)
+		/* The word is in argv, which other users can read. */
+		memset((char *)(uintptr_t)word, 'x', strlen(word));
+	} else if (file_read_text(word, text, TOKEN_TEXT_MAX, errmsg) != 0)
 		return -1;
 	return token_parse(text, token, errmsg);
 }

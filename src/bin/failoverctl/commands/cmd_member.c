@@ -279,8 +279,8 @@ cmd_invite(struct cli *cli)
 	printf("%s\n", token);
 	fflush(stdout);
 	cli_note("%s. On the new host, run as the PostgreSQL user, with the "
-	    "token above or a file that contains it:", answer_text(&answer));
-	cli_note("  failoverctl join TOKEN");
+	    "token above:", answer_text(&answer));
+	cli_note("  echo TOKEN | failoverctl join -");
 	if (!json_flag(answer_data(&answer), "witness"))
 		cli_note("You can append the copy options of clone-standby, "
 		    "such as --max-rate and --source.");
@@ -317,8 +317,8 @@ const struct cli_command command_invite = {
 	.help = "print a token that lets a new host join without SSH",
 	.example = "invite n3",
 	.about = "The token can be used once, within an hour. On the new host, "
-	    "as the PostgreSQL user, run \"failoverctl join TOKEN\". Ports 7432 "
-	    "and 5432 must be open in both directions.",
+	    "as the PostgreSQL user, run \"echo TOKEN | failoverctl join -\". "
+	    "Ports 7432 and 5432 must be open in both directions.",
 	.options = invite_options,
 	.args_max = 1,
 };
