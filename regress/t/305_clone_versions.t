@@ -67,7 +67,8 @@ brings_up
 	is($n2->status($t->agreed)->{state}, 'streaming', 'n2 streams');
 }
 
-my $today = CloneTest->new(nodes => 1)->up;
+# The cluster's certificates need a format level that the first release lacks.
+my $today = CloneTest->new(nodes => 1, settings => { server_certificates => 'off' })->up;
 
 subtest 'a host of the first release' => sub {
 	brings_up($today, $today->bin_dir, $released);

@@ -118,10 +118,13 @@ if ($minor >= 21) {
 } else {
 	like($t->log_of('app'), qr/cannot pool prepared statements/, 'the log warns of prepared statements');
 }
-$t->primary_node->psql('CREATE DATABASE shop', 120);
-$t->query('SELECT 1', 'dbname=shop');
 sub drop { return $t->primary_node->psql("DROP DATABASE shop @_", 120) }
-ok(!defined drop(), 'an idle connection holds DROP DATABASE up');
+# The settings that the restart brought into effect may still replace the connections.
+ok($t->wait_until(sub {
+	$t->primary_node->psql('CREATE DATABASE shop', 120);
+	$t->query('SELECT 1', 'dbname=shop');
+	return !defined drop();
+}, 30, 'a connection that stays'), 'an idle connection holds DROP DATABASE up');
 ok(defined drop('WITH (FORCE)'), '... except with FORCE');
 
 done_testing;

@@ -21,17 +21,29 @@ my $names = q{SELECT string_agg(slot_name, ' ' ORDER BY slot_name)
     FROM pg_replication_slots WHERE slot_type = 'logical'};
 my ($kept) = $t->standbys;
 
-# failoverd copies the one slot, and PostgreSQL the other.
-for my $slot (qw(copied synced)) {
+# A standby gets a copy of the slot once its consumer has caught up.
+sub consume
+{
+	my ($slot, $failover) = @_;
+
 	$t->sql("SELECT pg_create_logical_replication_slot('$slot', 'test_decoding', "
-	    . "failover => '$slot' = 'synced')");
+	    . "failover => $failover)");
 	$t->background('pg_recvlogical', '-d', $t->conninfo, '--slot', $slot,
 	    qw(--start -s 1 -F 1 -f -));
+	return;
 }
-$t->wait_until(sub {
-	$t->sql('SELECT txid_current()', 'CHECKPOINT');
-	return ($t->ctl(qw(wait --no-wait)))[0] == 0;
-}, 120, 'the copies') or die "no copies\n";
+
+sub wait_copies
+{
+	return $t->wait_until(sub {
+		$t->sql('SELECT txid_current()', 'CHECKPOINT');
+		return ($t->ctl(qw(wait --no-wait)))[0] == 0;
+	}, 120, 'the copies') || die "no copies\n";
+}
+
+consume(copied => 'false');
+consume(synced => 'true');
+wait_copies();
 is($t->answer($kept, $names), 'copied synced', 'the standby has both slots');
 
 # The subscription needs no publisher to be enabled.
@@ -52,8 +64,8 @@ ok($t->wait_until(sub { $t->command('events') =~ /disabled\s+the\s+subscriptions
     'the event'), 'an event says that the subscription was disabled');
 is($t->sql($subscribes), 'f|0', '... in a server that could not run it');
 
-$t->sql("SELECT pg_create_logical_replication_slot('anew', 'test_decoding')");
-$t->wait_healthy(120) or die "not healthy\n";
+consume(anew => 'false');
+wait_copies();
 $t->command('restart', $kept, '--yes');
 is($t->sql($names), 'anew', 'a slot that is created afterwards survives a restart');
 is($t->sql($subscribes), 'f|4', 'after which subscriptions can run again');
