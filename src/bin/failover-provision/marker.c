@@ -34,7 +34,8 @@ static const char *const agent_files[] = {
 	"state.[0-9]*", "incarnation*", "failoverd.log", "postgresql.log",
 	"events.log*", "pg_hba.conf*", "pg_ident.conf*", "owned.conf*",
 	"known_hosts", "kill_time*", "wal_position*", "outages*",
-	"last_service", "alarm.json*", "member_hosts*",
+	"last_service", "alarm.json*", "member_hosts*", "server.pem*",
+	"server_ca.crt*", "collations*",
 	"*.lock", "lock", "*.pid", "control.sock", "guard.sock",
 	"location", "location.tmp"
 };
