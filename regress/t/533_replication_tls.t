@@ -14,7 +14,7 @@ use Test::More;
 use ConfigTest;
 use FailoverdTest qw(slurp);
 
-my $t = ConfigTest->new(nodes => 1)->up;
+my $t = ConfigTest->new(nodes => 1, settings => { server_certificates => 'off' })->up;
 my ($n1, $n2) = ($t->node('n1'), $t->bare_host('n2'));
 my $dir = $n1->dir;
 my $root = "$dir/root ca.crt";
@@ -67,7 +67,7 @@ certify('other', 'DNS:other');
 $t->succeeds(qw(config set durability=async));
 
 subtest 'settings that would not work are refused' => sub {
-	$t->refuses(qr/expected prefer, require/, qw(config set replication_sslmode=on));
+	$t->refuses(qr/expected auto, prefer, require/, qw(config set replication_sslmode=on));
 	$t->refuses(qr/on n1, ssl is off/, qw(config set replication_sslmode=require));
 	$n1->answer($_) for "ALTER SYSTEM SET ssl_cert_file = '$dir/n1.crt'",
 	    "ALTER SYSTEM SET ssl_key_file = '$dir/db.key'",
@@ -96,7 +96,7 @@ subtest 'an adopted standby keeps its sslmode' => sub {
 	    'the dry run says when that is not possible');
 	certify('n2', $loopback);
 	like($t->ctl_text(@new_node, '--adopt', $data),
-	    qr/^0 .*verify-full, which is preserved.*channel_binding=require .*no longer be used/,
+	    qr/^0 (?!.*no longer be used).*verify-full, which is preserved/,
 	    'the adoption says what is kept');
 	streams_with($n2, 'verify-full', 'n2 verifies the primary');
 	like(slurp($_->state_dir . '/pg_hba.conf'),
