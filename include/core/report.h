@@ -517,6 +517,7 @@ struct report_sorting {
 struct report_tls {
 	uint8_t mode;		/* enum sslmode */
 	bool is_unknown;	/* It is down, or its certificate is changing. */
+	uint32_t hour;		/* Unix time that its certificate fits, or 0 */
 };
 
 enum turn_wish_kind {

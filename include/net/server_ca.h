@@ -49,6 +49,8 @@ int server_ca_issue_for_gateway(const struct state *state, char pem[PEM_MAX],
  * certificate must also be of that CA, valid, and not due for renewal.
  */
 bool server_ca_accepts(const char *ca, const char *pem);
+/* Returns whether this host's clock lies in the CA's period of validity. */
+bool server_ca_is_valid_now(const char *ca);
 /* cert may be NULL. */
 bool server_ca_has_signed(const char *ca, struct x509_st *cert);
 /*

@@ -888,6 +888,8 @@ static const struct {
 	    "tls_outlasts_failures" },
 	{ "tls-of-all", "TLS is required only if every member is known to have it",
 	    "tls_outlasts_failures" },
+	{ "tls-spares-wrong-clocks", "a wrong clock does not stop replication",
+	    "tls_outlasts_failures" },
 	{ "detach-when-lost", "no node walks out of a cluster that lives",
 	    "decide_member_test" },
 	{ "archive-lost-to-all", "no hole while an absent node may fill it",

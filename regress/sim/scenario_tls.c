@@ -37,6 +37,13 @@ scenario_tls_outlasts_failures(void)
 		    "a failure lowers nothing");
 		run_ms(20);
 	}
+	old->tls.hour = 500000;
+	last->tls.hour = old->tls.hour + 24;
+	run_ms(2000);
+	expect(mode() == SSLMODE_REQUIRE, "a wrong clock could not verify");
+	last->tls.hour = old->tls.hour + 1;
+	run_ms(2000);
+	expect(mode() == SSLMODE_VERIFY_FULL, "until it is corrected");
 	last->tls.mode = SSLMODE_REQUIRE;
 	run_ms(2000);
 	expect(mode() == SSLMODE_REQUIRE, "a certificate of the user's does");

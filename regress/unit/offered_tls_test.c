@@ -5,6 +5,8 @@
 #include "cluster.h"
 #include "core/offered_tls.h"
 
+#define HOUR 500000
+
 static void
 configure(const char *text)
 {
@@ -32,7 +34,7 @@ mode_with(uint8_t mode, bool is_unknown)
 {
 	report_of(1)->more.tls.mode = SSLMODE_VERIFY_FULL;
 	report_of(2)->more.tls.mode = SSLMODE_VERIFY_FULL;
-	report_of(3)->more.tls = (struct report_tls){ mode, is_unknown };
+	report_of(3)->more.tls = (struct report_tls){ mode, is_unknown, HOUR };
 	say_all();
 	(void)carry_out(CMD_SECTION);
 	return sslmode_name(replication_tls_mode(&w.state.settings.tls));
@@ -60,7 +62,14 @@ test_auto(void)
 	ok(uses_ca(), "with the server CA");
 	is_text(mode_with(SSLMODE_PREFER, true), "verify-full",
 	    "a failure lowers nothing");
-	is_text(mode_with(SSLMODE_PREFER, false), "prefer", "ssl = off does");
+	report_of(1)->more.tls.hour = HOUR - 13;
+	is_text(mode_with(SSLMODE_VERIFY_FULL, false), "require",
+	    "a clock that is far behind verifies by channel binding");
+	report_of(1)->more.tls.hour = HOUR + 12;
+	is_text(mode_with(SSLMODE_VERIFY_FULL, false), "verify-full",
+	    "a time zone's worth does no harm");
+	is_text(mode_with(SSLMODE_PREFER, false), "prefer",
+	    "ssl = off ends encryption");
 }
 
 static void

@@ -8,6 +8,7 @@
 #include "execute/server_certificate.h"
 
 #include <string.h>
+#include <time.h>
 
 #include "core/command.h"
 #include "core/decide.h"
@@ -100,10 +101,12 @@ find_offer(const struct certificate_look *look, bool is_on)
 	    facts->is_served != postgres_tls_is_issued(&look->pg))
 		return (struct report_tls){ .is_unknown = true };
 	return (struct report_tls){ .mode = facts->is_served &&
+			server_ca_is_valid_now(look->order.ca) &&
 			postgres_tls_names_host(facts->presented,
 			    look->pg.host) ?
 		    SSLMODE_VERIFY_FULL :
-		    SSLMODE_REQUIRE };
+		    SSLMODE_REQUIRE,
+		.hour = (uint32_t)(time(NULL) / 3600) };
 }
 
 static int

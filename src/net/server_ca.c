@@ -197,6 +197,18 @@ server_ca_accepts(const char *ca, const char *pem)
 }
 
 bool
+server_ca_is_valid_now(const char *ca)
+{
+	struct key_pair pair = { 0 };
+	const bool is_valid = pair_read(&pair, ca, NULL) &&
+	    X509_cmp_timeframe(NULL, X509_get0_notBefore(pair.cert),
+		X509_get0_notAfter(pair.cert)) == 0;
+
+	pair_free(&pair);
+	return is_valid;
+}
+
+bool
 server_ca_has_signed(const char *ca, X509 *cert)
 {
 	struct key_pair signer = { 0 };

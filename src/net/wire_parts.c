@@ -358,6 +358,7 @@ format_tls(struct codec *codec, struct report_tls *part)
 {
 	codec_enum(codec, &part->mode, SSLMODE_VERIFY_FULL);
 	codec_bool(codec, &part->is_unknown);
+	codec_u32(codec, &part->hour);
 }
 
 static void

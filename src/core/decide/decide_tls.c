@@ -1,13 +1,42 @@
 /*
  * decide_tls.c - records the strictest sslmode that all members can serve.
  *
- * Only a member's configuration lowers that mode.  Silence or a failure never
- * does, so that nobody can turn encryption off by disturbing a node.
+ * Only a member's configuration turns encryption off.  Silence or a failure never
+ * lowers the mode, so that nobody can do that by disturbing a node.
  */
 #include "core/mutant.h"
 #include "core/offered_tls.h"
 #include "core/shorten.h"
 #include "decide_internal.h"
+
+/* A certificate is valid from a day before its node has issued it. */
+#define CLOCKS_APART_HOURS 12
+
+/* Returns true if one member's clock could reject another's certificate. */
+static bool
+are_clocks_apart(const struct facts *f)
+{
+	uint32_t earliest = UINT32_MAX, latest = 0;
+
+	for (uint32_t i = 0; i < f->state->member_count; i++) {
+		const struct hearing *hearing = view_of(f->in->view,
+		    f->state->members[i].id);
+		uint32_t hour;
+
+		if (hearing == NULL || hearing->report.more.tls.hour == 0)
+			continue;
+		/* The clock of a silent node has gone on. */
+		hour = hearing->report.more.tls.hour +
+		    (uint32_t)(monotime_diff_ms(f->in->now, hearing->at) /
+			3600000);
+		if (hour < earliest)
+			earliest = hour;
+		if (hour > latest)
+			latest = hour;
+	}
+	return latest != 0 && latest - earliest > CLOCKS_APART_HOURS &&
+	    !RULE_OFF("tls-spares-wrong-clocks");
+}
 
 /* Returns the mode, and the member that keeps it from being stricter, if any. */
 static unsigned
@@ -46,8 +75,10 @@ decide_offered_tls(const struct facts *f, struct decision *d,
 {
 	const struct replication_tls *tls = &f->state->settings.tls;
 	const struct member *weakest = NULL;
-	const unsigned mode = find_offer(f, &weakest);
+	unsigned mode = find_offer(f, &weakest);
 
+	if (mode == SSLMODE_VERIFY_FULL && are_clocks_apart(f))
+		mode = SSLMODE_REQUIRE;
 	/* One node's certificate must not take the root certificate from all. */
 	if (mode == tls->offered || f->state->level < LEVEL_RECOVERY ||
 	    (!replication_tls_is_auto(tls) &&
@@ -59,15 +90,17 @@ decide_offered_tls(const struct facts *f, struct decision *d,
 		decide_command(f, d, CMD_SECTION, "%s", "");
 	else if (weakest == NULL)
 		decide_command(f, d, CMD_SECTION,
-		    "replication is now encrypted, and verified with the "
-		    "cluster's CA");
+		    "replication is now encrypted, and verified %s",
+		    mode == SSLMODE_VERIFY_FULL ?
+			"with the cluster's CA" :
+			"by channel binding, because the nodes' clocks differ");
 	else
 		decide_command(f, d, CMD_SECTION,
 		    mode == SSLMODE_PREFER ?
 			"replication is no longer always encrypted, because %s "
 			"offers no TLS" :
 			"replication is now encrypted, and verified by channel "
-			"binding, because %s has a certificate of its own",
+			"binding, because the cluster's CA cannot verify %s",
 		    weakest->name);
 	d->command.u.row = (struct section_row){ .tag = SECTION_OFFERED_TLS,
 		.key = OFFERED_TLS_KEY };
