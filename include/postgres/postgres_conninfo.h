@@ -8,6 +8,10 @@
 #include "postgres/postgres.h"
 
 #define POSTGRES_CONNINFO_MAX	2048
+/* A WAL receiver silently drops the rest of a longer primary_conninfo. */
+#define PRIMARY_CONNINFO_MAX	1023
+/* To verify with the server CA, that string names two files in state_dir. */
+#define TLS_STATE_DIR_MAX	128
 #define TLS_PATH_MAX	(2 * CONF_PATH_MAX + 2)
 /* From libpq 16 on, this sslrootcert means the CAs of the operating system. */
 #define TLS_SYSTEM_ROOTS	"system"

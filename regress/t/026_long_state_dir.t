@@ -67,6 +67,8 @@ like($err, qr/state_dir.*400/s, '... and names the limit');
 
 ($exit, $out, $err) = $n1->ctl(@clone, place($n2));
 is($exit, 0, 'clone-standby works with 400 bytes') or die "$out$err";
+like($n2->psql('SHOW primary_conninfo'), qr/sslmode=require .*channel_binding=require/,
+    '... and the standby verifies without a second long path');
 my $files = long_dir($n2) . '/postgresql';
 is($n2->psql('SHOW config_file'), "$files/postgresql.conf",
     'the configuration is in that directory');

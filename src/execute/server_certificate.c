@@ -20,6 +20,7 @@
 #include "lib/file.h"
 #include "lib/log.h"
 #include "net/server_ca.h"
+#include "postgres/postgres_conninfo.h"
 #include "postgres/postgres_tls.h"
 
 #define LOOK_MS	    30000
@@ -101,6 +102,7 @@ find_offer(const struct certificate_look *look, bool is_on)
 	    facts->is_served != postgres_tls_is_issued(&look->pg))
 		return (struct report_tls){ .is_unknown = true };
 	return (struct report_tls){ .mode = facts->is_served &&
+			strlen(look->pg.state_dir) <= TLS_STATE_DIR_MAX &&
 			server_ca_is_valid_now(look->order.ca) &&
 			postgres_tls_names_host(facts->presented,
 			    look->pg.host) ?

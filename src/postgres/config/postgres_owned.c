@@ -416,6 +416,11 @@ put_upstream(struct text_buffer *out, const struct postgres *pg,
 			" -c statement_timeout=0 -c transaction_timeout=0 -c "
 			"idle_session_timeout=0" :
 			"");
+	if (strlen(conninfo) > PRIMARY_CONNINFO_MAX)
+		return fail(errmsg,
+		    "primary_conninfo would be longer than PostgreSQL's %d "
+		    "bytes; shorten state_dir or replication_sslrootcert",
+		    PRIMARY_CONNINFO_MAX);
 	text_add(out, "\nrecovery_min_apply_delay = %" PRIu32 "\n",
 	    owned->apply_delay_ms);
 	if (owned->new_timeline)
