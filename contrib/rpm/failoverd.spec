@@ -18,7 +18,7 @@ Summary:        Replication and automatic failover for PostgreSQL
 License:        PostgreSQL
 Source0:        failoverd-%{version}.tar.gz
 
-BuildRequires:  gcc
+BuildRequires:  (gcc >= 16 or clang >= 22)
 BuildRequires:  make
 BuildRequires:  pkgconfig(jansson)
 BuildRequires:  pkgconfig(libconfig)
@@ -74,6 +74,9 @@ PostgreSQL server.
 %setup -q
 
 %build
+# The macro would otherwise choose gcc, whatever its version.
+CC=$(contrib/package/compiler ${CC:+"$CC"} cc clang)
+export CC
 %configure --libexecdir=%{_prefix}/lib --docdir=%{documents} \
     --with-systemdsystemunitdir=%{units}
 %make_build

@@ -11,7 +11,7 @@
 # next time.  An input that breaks something is kept and named.
 #
 # Group: analysis
-# Needs: clang libclang-rt-dev
+# Needs: clang-22 libclang-rt-22-dev
 
 use strict;
 use warnings;
@@ -65,8 +65,8 @@ for my $name (@names) {
 	my $corpus = "$source/regress/fuzz/corpus/$name";
 
 	if (!-x $program) {
-		fail("$name: not built; on Debian: apt-get install clang " .
-		    'libclang-rt-dev, then configure and make fuzz');
+		fail("$name: not built; on Debian: apt-get install clang-22 " .
+		    'libclang-rt-22-dev, then configure and make fuzz');
 		next;
 	}
 	my @inputs = glob("$corpus/*");

@@ -45,6 +45,7 @@ unlike($makefile, qr/_FORTIFY_SOURCE=2/, '... which ours do not contradict');
 for ([ '--enable-weror', qr/unknown argument "--enable-weror"/ ],
     [ 'prefix=/usr', qr/unknown argument "prefix=\/usr"/ ],
     [ '--prefix', qr/--prefix needs a value/ ],
+    [ 'CC="cc -U__GNUC__ -U__clang_major__ -D__GNUC__=15"', qr/is not GCC 16/ ],
     [ '--host=vax-linux-gnu', qr/"vax-linux-gnu-gcc" is missing/ ]) {
 	my ($argument, $why) = @$_;
 

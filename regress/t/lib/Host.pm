@@ -121,7 +121,7 @@ my %layer = (
 	    pgbouncer haproxy) ],
 	python => [ '--over', qw(python3 python3-apt) ],
 	cloud => [ '--over', qw(cloud-init curl) ],
-	builder => [ '--over', qw(build-essential debhelper lintian lowdown pkgconf
+	builder => [ '--over', qw(build-essential clang-22 debhelper lintian lowdown pkgconf
 	    libconfig-dev libjansson-dev libmicrohttpd-dev libpq-dev
 	    libssh2-1-dev libssl-dev libuv1-dev libyaml-dev liblz4-dev
 	    libzstd-dev) ],
