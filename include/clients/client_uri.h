@@ -9,7 +9,6 @@
 #define FAILOVERD_CLIENT_URI_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -5,7 +5,6 @@
 #define FAILOVERD_POOLER_CONSOLE_H
 
 #include <libpq-fe.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

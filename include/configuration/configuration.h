@@ -10,7 +10,6 @@
 #define FAILOVERD_CONFIGURATION_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "core/state_configuration.h"
 

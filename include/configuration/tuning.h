@@ -5,7 +5,6 @@
 #define FAILOVERD_TUNING_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct postgres;
 

@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_LOCAL_H
 #define FAILOVERD_LOCAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -14,7 +14,6 @@
 #ifndef FAILOVERD_WORLD_H
 #define FAILOVERD_WORLD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

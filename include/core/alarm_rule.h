@@ -6,7 +6,6 @@
 #ifndef FAILOVERD_ALARM_RULE_H
 #define FAILOVERD_ALARM_RULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_ARCHIVE_COMMAND_H
 #define FAILOVERD_ARCHIVE_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

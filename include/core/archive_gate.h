@@ -6,8 +6,6 @@
 #ifndef FAILOVERD_ARCHIVE_GATE_H
 #define FAILOVERD_ARCHIVE_GATE_H
 
-#include <stdbool.h>
-
 #include "core/space.h"
 #include "core/state.h"
 #include "core/wal_file.h"

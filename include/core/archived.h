@@ -11,7 +11,6 @@
 #ifndef FAILOVERD_ARCHIVED_H
 #define FAILOVERD_ARCHIVED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_CALLER_RULE_H
 #define FAILOVERD_CALLER_RULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* An agent's last frames may arrive this long after its successor's first call. */

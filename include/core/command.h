@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_COMMAND_H
 #define FAILOVERD_COMMAND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/archived.h"

@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_DURABILITY_H
 #define FAILOVERD_DURABILITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/state.h"

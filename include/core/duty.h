@@ -11,7 +11,6 @@
 #ifndef FAILOVERD_DUTY_H
 #define FAILOVERD_DUTY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_END_OF_LIFE_H
 #define FAILOVERD_END_OF_LIFE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -15,7 +15,6 @@
 #ifndef FAILOVERD_FORMING_RULE_H
 #define FAILOVERD_FORMING_RULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_GATEWAY_RULE_H
 #define FAILOVERD_GATEWAY_RULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -9,8 +9,6 @@
 #ifndef FAILOVERD_HANDOVER_STEPS_H
 #define FAILOVERD_HANDOVER_STEPS_H
 
-#include <stdbool.h>
-
 #include "core/order.h"
 
 enum hand_step {

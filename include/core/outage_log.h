@@ -12,7 +12,6 @@
 #ifndef FAILOVERD_OUTAGE_LOG_H
 #define FAILOVERD_OUTAGE_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

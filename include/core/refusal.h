@@ -10,7 +10,6 @@
 #ifndef FAILOVERD_REFUSAL_H
 #define FAILOVERD_REFUSAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/monotime.h"

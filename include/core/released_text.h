@@ -7,7 +7,6 @@
 #ifndef FAILOVERD_RELEASED_TEXT_H
 #define FAILOVERD_RELEASED_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct job;

@@ -7,7 +7,6 @@
 #ifndef FAILOVERD_REPOSITORY_H
 #define FAILOVERD_REPOSITORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/archive_command.h"

@@ -73,7 +73,6 @@
 #ifndef FAILOVERD_REWIND_RULE_H
 #define FAILOVERD_REWIND_RULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/lsn.h"

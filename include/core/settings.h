@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_SETTINGS_H
 #define FAILOVERD_SETTINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

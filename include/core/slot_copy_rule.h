@@ -18,7 +18,6 @@
 #ifndef FAILOVERD_SLOT_COPY_RULE_H
 #define FAILOVERD_SLOT_COPY_RULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/lsn.h"

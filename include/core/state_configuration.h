@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_STATE_CONFIGURATION_H
 #define FAILOVERD_STATE_CONFIGURATION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -7,7 +7,6 @@
 #ifndef FAILOVERD_STATE_JOB_H
 #define FAILOVERD_STATE_JOB_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

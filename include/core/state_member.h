@@ -6,7 +6,6 @@
 #ifndef FAILOVERD_STATE_MEMBER_H
 #define FAILOVERD_STATE_MEMBER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

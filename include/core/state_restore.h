@@ -10,7 +10,6 @@
 #ifndef FAILOVERD_STATE_RESTORE_H
 #define FAILOVERD_STATE_RESTORE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -6,7 +6,6 @@
 #ifndef FAILOVERD_STATE_SECRET_H
 #define FAILOVERD_STATE_SECRET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_STATE_SECTIONS_H
 #define FAILOVERD_STATE_SECTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

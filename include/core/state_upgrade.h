@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_STATE_UPGRADE_H
 #define FAILOVERD_STATE_UPGRADE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

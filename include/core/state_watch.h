@@ -5,7 +5,6 @@
 #ifndef FAILOVERD_STATE_WATCH_H
 #define FAILOVERD_STATE_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_TEXTS_H
 #define FAILOVERD_TEXTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

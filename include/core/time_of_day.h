@@ -5,7 +5,6 @@
 #ifndef FAILOVERD_TIME_OF_DAY_H
 #define FAILOVERD_TIME_OF_DAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct time_of_day {

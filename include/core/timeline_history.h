@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_TIMELINE_HISTORY_H
 #define FAILOVERD_TIMELINE_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/lsn.h"

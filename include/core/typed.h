@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_TYPED_H
 #define FAILOVERD_TYPED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

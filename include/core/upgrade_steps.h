@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_UPGRADE_STEPS_H
 #define FAILOVERD_UPGRADE_STEPS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/upgrade_phase.h"

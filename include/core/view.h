@@ -7,7 +7,6 @@
 #ifndef FAILOVERD_VIEW_H
 #define FAILOVERD_VIEW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

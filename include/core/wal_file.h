@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_WAL_FILE_H
 #define FAILOVERD_WAL_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/lsn.h"

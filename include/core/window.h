@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_WINDOW_H
 #define FAILOVERD_WINDOW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define WINDOW_RANGES_MAX 48

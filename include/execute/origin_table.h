@@ -11,7 +11,6 @@
 #ifndef FAILOVERD_ORIGIN_TABLE_H
 #define FAILOVERD_ORIGIN_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

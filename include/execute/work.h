@@ -10,7 +10,6 @@
 #ifndef FAILOVERD_WORK_H
 #define FAILOVERD_WORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -9,8 +9,6 @@
 #ifndef FAILOVERD_CHECK_BACKUPS_H
 #define FAILOVERD_CHECK_BACKUPS_H
 
-#include <stdbool.h>
-
 #define NO_BACKUPS_TEXT                                                        \
 	"this cluster was restored and now has no backups and no WAL "         \
 	"archiving. If you want none, or use another tool, \"failoverctl "     \

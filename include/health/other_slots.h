@@ -14,7 +14,6 @@
 #define FAILOVERD_OTHER_SLOTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct check_facts;

@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_XMIN_HOLDERS_H
 #define FAILOVERD_XMIN_HOLDERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_DIRECTORIES_H
 #define FAILOVERD_DIRECTORIES_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "lib/conf.h"

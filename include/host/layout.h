@@ -13,8 +13,6 @@
 #ifndef FAILOVERD_LAYOUT_H
 #define FAILOVERD_LAYOUT_H
 
-#include <stdbool.h>
-
 #include "lib/conf.h"
 
 /* Returns whether bin_dir contains an executable named "postgres". */

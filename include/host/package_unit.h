@@ -13,8 +13,6 @@
 #ifndef FAILOVERD_PACKAGE_UNIT_H
 #define FAILOVERD_PACKAGE_UNIT_H
 
-#include <stdbool.h>
-
 #include "lib/conf.h"
 
 #define PACKAGE_UNIT_MAX 128

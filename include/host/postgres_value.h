@@ -6,7 +6,6 @@
 #ifndef FAILOVERD_POSTGRES_VALUE_H
 #define FAILOVERD_POSTGRES_VALUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

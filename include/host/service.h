@@ -4,8 +4,6 @@
 #ifndef FAILOVERD_SERVICE_H
 #define FAILOVERD_SERVICE_H
 
-#include <stdbool.h>
-
 #define SERVICE_COMMAND_MAX 160
 
 enum service_action {

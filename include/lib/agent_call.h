@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_AGENT_CALL_H
 #define FAILOVERD_AGENT_CALL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -5,8 +5,6 @@
 #ifndef FAILOVERD_AGENT_PARTS_H
 #define FAILOVERD_AGENT_PARTS_H
 
-#include <stdbool.h>
-
 #include "core/monotime.h"
 
 struct json_t;

@@ -7,7 +7,6 @@
 #ifndef FAILOVERD_CHILD_PROCESS_H
 #define FAILOVERD_CHILD_PROCESS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* As in a shell, this plus its number is the status for a signal. */

@@ -10,7 +10,6 @@
 #ifndef FAILOVERD_FILE_SHARED_H
 #define FAILOVERD_FILE_SHARED_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

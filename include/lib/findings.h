@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_FINDINGS_H
 #define FAILOVERD_FINDINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "core/limits.h"

@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_FINGERPRINT_H
 #define FAILOVERD_FINGERPRINT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

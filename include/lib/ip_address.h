@@ -5,7 +5,6 @@
 #define FAILOVERD_IP_ADDRESS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct ip_address {

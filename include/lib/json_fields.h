@@ -6,7 +6,6 @@
 #define FAILOVERD_JSON_FIELDS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

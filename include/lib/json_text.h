@@ -5,7 +5,6 @@
 #define FAILOVERD_JSON_TEXT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "core/lsn.h"
 

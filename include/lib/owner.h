@@ -7,8 +7,6 @@
 #ifndef FAILOVERD_OWNER_H
 #define FAILOVERD_OWNER_H
 
-#include <stdbool.h>
-
 /*
  * These return the name and the home directory of the effective user, or else the
  * fallback.  The text is valid until the thread's next call of either.

@@ -5,7 +5,6 @@
 #define FAILOVERD_PATH_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

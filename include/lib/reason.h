@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_REASON_H
 #define FAILOVERD_REASON_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "core/limits.h"

@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_RESERVE_H
 #define FAILOVERD_RESERVE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RESERVE_NAME "reserve"

@@ -5,7 +5,6 @@
 #define FAILOVERD_TEXT_LINES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define TEXT_LINES_MAX_BYTES ((size_t)1024 * 1024)
 

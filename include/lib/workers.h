@@ -12,7 +12,6 @@
 #ifndef FAILOVERD_WORKERS_H
 #define FAILOVERD_WORKERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -5,8 +5,6 @@
 #ifndef FAILOVERD_BOOTSTRAP_H
 #define FAILOVERD_BOOTSTRAP_H
 
-#include <stdbool.h>
-
 #include "execute/server.h"
 
 struct bootstrap {

@@ -10,7 +10,6 @@
 
 #include <jansson.h>
 #include <pthread.h>
-#include <stdbool.h>
 
 struct bootstrap_restore {
 	pthread_mutex_t lock; /* protects lines */

@@ -6,7 +6,6 @@
 #define FAILOVERD_SETTLE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct settle {

@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_PGBACKREST_LOG_H
 #define FAILOVERD_PGBACKREST_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define PGBACKREST_WARNING_MAX 1024

@@ -11,7 +11,6 @@
 #ifndef FAILOVERD_DATA_RULE_H
 #define FAILOVERD_DATA_RULE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define DATA_RULE_MAX 4096

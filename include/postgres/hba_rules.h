@@ -7,7 +7,6 @@
 #ifndef FAILOVERD_HBA_RULES_H
 #define FAILOVERD_HBA_RULES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/text_buffer.h"

@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_POSTGRES_ALONE_H
 #define FAILOVERD_POSTGRES_ALONE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "host/package_unit.h"

@@ -10,7 +10,6 @@
 #ifndef FAILOVERD_POSTGRES_FALLBACK_H
 #define FAILOVERD_POSTGRES_FALLBACK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef FAILOVERD_POSTGRES_OTHERS_H
 #define FAILOVERD_POSTGRES_OTHERS_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #include "core/limits.h"

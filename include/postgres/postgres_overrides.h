@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_POSTGRES_OVERRIDES_H
 #define FAILOVERD_POSTGRES_OVERRIDES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define POSTGRES_OVERRIDES_MAX	    48

@@ -5,7 +5,6 @@
 #ifndef FAILOVERD_POSTGRES_SENDERS_H
 #define FAILOVERD_POSTGRES_SENDERS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "core/lsn.h"

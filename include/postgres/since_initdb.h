@@ -8,8 +8,6 @@
 #ifndef FAILOVERD_SINCE_INITDB_H
 #define FAILOVERD_SINCE_INITDB_H
 
-#include <stdbool.h>
-
 /*
  * Returns true if data_dir has only the three default databases and the
  * superuser, and no user's object, slot or setting.  Configuration outside the

@@ -10,7 +10,6 @@
 #define FAILOVERD_SQL_SESSION_H
 
 #include <libpq-fe.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "postgres/postgres_session.h"

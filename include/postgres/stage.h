@@ -10,7 +10,6 @@
 #ifndef FAILOVERD_STAGE_H
 #define FAILOVERD_STAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

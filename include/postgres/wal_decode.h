@@ -8,7 +8,6 @@
 #ifndef FAILOVERD_WAL_DECODE_H
 #define FAILOVERD_WAL_DECODE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_FORMER_SLOTS_H
 #define FAILOVERD_FORMER_SLOTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "postgres/postgres.h"

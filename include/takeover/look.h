@@ -9,7 +9,6 @@
 #define FAILOVERD_LOOK_H
 
 #include <libpq-fe.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/findings.h"

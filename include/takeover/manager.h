@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_MANAGER_H
 #define FAILOVERD_MANAGER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "core/report.h"

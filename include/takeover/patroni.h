@@ -8,7 +8,6 @@
 #define FAILOVERD_PATRONI_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "lib/conf.h"
 

@@ -8,7 +8,6 @@
 #define FAILOVERD_UI_H
 
 #include <microhttpd.h>
-#include <stdbool.h>
 
 #include "lib/agent_parts.h"
 

@@ -25,7 +25,7 @@ sub programs
 {
 	my ($top, $path) = @_;
 
-	return qw(clang-format clang-tidy) if $path =~ /\.c\z/;
+	return qw(clang-format clang-tidy-22) if $path =~ /\.c\z/;
 	return 'clang-format' if $path =~ /\.h\z/;
 	return 'pyflakes3' if $path =~ /\.py\z/;
 	open my $file, '<', "$top/$path" or die "could not open \"$path\": $!\n";

@@ -67,7 +67,7 @@ my %linters = (
 		    'clang-format-violations' ],
 		hint => 'Run "make format".',
 	},
-	'clang-tidy' => {
+	'clang-tidy-22' => {
 		directory => $build,
 		options => [ '--quiet', "--config-file=$source/.clang-tidy",
 		    "--header-filter=/($headers)\$" ],
@@ -146,9 +146,9 @@ for my $name (sort keys %paths) {
 	    "$name-14", $name or die "$name is not installed\n";
 	finds_known_fault($linter);
 
-	# The rules are those of clang 14, which Debian 12 has.  Other versions
-	# break lines differently and have other checks.
-	local $TODO = $name =~ /^clang/ &&
+	# The layout is that of version 14, which Debian 12 has.  Other versions
+	# break lines differently.
+	local $TODO = $name eq 'clang-format' &&
 	    output_of($linter->{program}, '--version') !~ /version 14\./ ?
 	    "$name is not version 14, so its findings are only logged" : undef;
 	print STDERR "# $TODO\n" if $TODO;

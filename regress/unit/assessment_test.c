@@ -379,8 +379,10 @@ main(int argc, char **argv)
 	    "w");
 	char *usual = NULL;
 
-	if (!ok(in != NULL && out != NULL, "the files can be opened"))
-		return done_testing();
+	if (in == NULL || out == NULL) {
+		perror("could not open assessment.expected or assessment.out");
+		exit(1);
+	}
 	ok(fread(expected, 1, sizeof(expected) - 1, in) > 0 && feof(in),
 	    "the recorded output can be read");
 	setenv("TZ", "UTC", 1);

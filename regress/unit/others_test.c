@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "lib/directory.h"
 #include "tap.h"
 
 #define NOBODY 65534
@@ -96,8 +97,6 @@ test_others(void)
 int
 main(void)
 {
-	char command[64];
-
 	/* Drop privileges, because root can read every directory. */
 	if (geteuid() == 0 && (setgid(NOBODY) != 0 || setuid(NOBODY) != 0))
 		return 1;
@@ -106,7 +105,6 @@ main(void)
 	snprintf(pg.data_dir, sizeof(pg.data_dir), "%s", at("data"));
 	test_tidy();
 	test_others();
-	snprintf(command, sizeof(command), "rm -rf %s", scratch);
-	ok(system(command) == 0, "nothing is left");
+	ok(entry_remove(scratch, NULL) == 0, "nothing is left");
 	return done_testing();
 }

@@ -52,6 +52,8 @@ write_file(const char *file, uint32_t first, int bad)
 	FILE *out = fopen(PATH_JOIN(pg.data_dir, file), "w");
 	uint8_t page[BYTES];
 
+	if (out == NULL)
+		abort();
 	for (int i = 0; i < 100; i++) {
 		make_page(page, first + (uint32_t)i, i != bad);
 		fwrite(page, BYTES, 1, out);

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/directory.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"
 #include "tap.h"
@@ -220,8 +221,6 @@ test_log_file(void)
 int
 main(void)
 {
-	char command[64];
-
 	make();
 	test_broken();
 	test_system();
@@ -229,7 +228,6 @@ main(void)
 	test_stopped();
 	test_refused();
 	test_log_file();
-	snprintf(command, sizeof(command), "rm -rf %s", scratch);
-	ok(system(command) == 0, "cleared up");
+	ok(entry_remove(scratch, NULL) == 0, "cleared up");
 	return done_testing();
 }

@@ -31,6 +31,8 @@ rows_of(unsigned tag)
 	size_t len = 0;
 
 	text[0] = '\0';
+	/* A later release may store a tag that this one lacks. */
+	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange) */
 	for (size_t at = 0; section_next(&w.state.sections, tag, &at, &row);)
 		len += (size_t)snprintf(text + len, sizeof(text) - len,
 		    "%.20s=%.20s;", row.key, row.value);

@@ -5,7 +5,6 @@
 #ifndef FAILOVERD_SMALL_WAL_H
 #define FAILOVERD_SMALL_WAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
 #ifndef FAILOVERD_POOLER_WORK_H
 #define FAILOVERD_POOLER_WORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

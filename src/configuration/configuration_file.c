@@ -25,7 +25,8 @@
 char *
 configuration_file_read(const char *path, char *errmsg)
 {
-	FILE *in = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+	const bool is_stdin = strcmp(path, "-") == 0;
+	FILE *in = is_stdin ? stdin : fopen(path, "re");
 	char *text = in != NULL ? malloc(CONFIGURATION_FILE_MAX + 2) : NULL;
 	size_t len = text != NULL ?
 	    fread(text, 1, CONFIGURATION_FILE_MAX + 1, in) :
@@ -39,7 +40,7 @@ configuration_file_read(const char *path, char *errmsg)
 		    CONFIGURATION_FILE_MAX);
 	else
 		result = conf_text_normalize(path, text, len, errmsg);
-	if (in != NULL && in != stdin)
+	if (in != NULL && !is_stdin)
 		(void)fclose(in);
 	if (result != 0) {
 		free(text);

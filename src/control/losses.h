@@ -6,7 +6,6 @@
 #define FAILOVERD_LOSSES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 enum losses_method {
 	LOSSES_SWITCHOVER,

@@ -5,7 +5,6 @@
 #ifndef FAILOVERD_WARM_CACHE_H
 #define FAILOVERD_WARM_CACHE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct request;

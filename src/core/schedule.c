@@ -3,7 +3,6 @@
  */
 #include "core/schedule.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

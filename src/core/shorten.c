@@ -3,7 +3,6 @@
  */
 #include "core/shorten.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_CHECK_ROWS_H
 #define FAILOVERD_CHECK_ROWS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "health/check.h"

@@ -10,7 +10,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libconfig.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>

@@ -15,8 +15,8 @@
 static const struct passwd *
 own_entry(void)
 {
-	static _Thread_local struct passwd entry;
-	static _Thread_local char texts[16384];
+	static thread_local struct passwd entry;
+	static thread_local char texts[16384];
 	struct passwd *found = NULL;
 
 	(void)getpwuid_r(geteuid(), &entry, texts, sizeof(texts), &found);

@@ -54,7 +54,7 @@ secret_variable(const char *variable)
 char **
 secret_whole_environment(void)
 {
-	static _Thread_local char **whole;
+	static thread_local char **whole;
 	size_t count = 0;
 
 	while (environ[count] != NULL)

@@ -17,7 +17,7 @@
 
 #define FILE_NAME "member_hosts"
 
-_Static_assert(NAME_MAX_LEN == 31 && PEER_HOST_SIZE == 48,
+static_assert(NAME_MAX_LEN == 31 && PEER_HOST_SIZE == 48,
     "the widths in member_hosts_load() must fit struct member_host");
 
 static struct member_host

@@ -185,8 +185,7 @@ has_v6(const char *host)
 		.ai_socktype = SOCK_STREAM };
 	struct addrinfo *list = NULL;
 	bool found = getaddrinfo(host, NULL, &hints, &list) == 0 &&
-	    !IN6_IS_ADDR_LOOPBACK(&((const struct sockaddr_in6 *)(const void *)
-					list->ai_addr)
+	    !IN6_IS_ADDR_LOOPBACK(&((const struct sockaddr_in6 *)list->ai_addr)
 				       ->sin6_addr);
 
 	if (list != NULL)

@@ -11,7 +11,7 @@
 #define COPY_VERBS (ONLY(MAKE) | ONLY(OPEN) | ONLY(CLOSE))
 #define INIT_VERBS (ONLY(FOUND) | ONLY(TRY_START))
 
-_Static_assert(VERB_COUNT <= 32,
+static_assert(VERB_COUNT <= 32,
     "each request type needs its own bit in the "
     "mask field.when");
 

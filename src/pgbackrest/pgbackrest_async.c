@@ -4,7 +4,6 @@
  */
 #include "pgbackrest/pgbackrest_async.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define BLANKS	  " \t"

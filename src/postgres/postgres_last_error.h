@@ -5,8 +5,6 @@
 #ifndef FAILOVERD_POSTGRES_LAST_ERROR_H
 #define FAILOVERD_POSTGRES_LAST_ERROR_H
 
-#include <stdbool.h>
-
 #include "core/limits.h"
 #include "lib/conf.h"
 

@@ -6,8 +6,6 @@
  */
 #include "curves.h"
 
-#include <stdbool.h>
-
 #include "lib/json_text.h"
 
 #define MINUTE_MS 60000

@@ -7,7 +7,6 @@
 #include "yaml_json.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <yaml.h>

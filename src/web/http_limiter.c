@@ -4,7 +4,6 @@
  */
 #include "http_limiter.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 static struct in6_addr

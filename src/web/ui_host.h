@@ -8,8 +8,6 @@
 #ifndef FAILOVERD_UI_HOST_H
 #define FAILOVERD_UI_HOST_H
 
-#include <stdbool.h>
-
 #include "core/state.h"
 #include "lib/conf.h"
 

@@ -4,7 +4,6 @@
  */
 #include "ui_line.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/json_text.h"

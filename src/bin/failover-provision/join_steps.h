@@ -7,8 +7,6 @@
 #ifndef FAILOVERD_PROVISION_JOIN_STEPS_H
 #define FAILOVERD_PROVISION_JOIN_STEPS_H
 
-#include <stdbool.h>
-
 #include "message.h"
 
 struct join_steps {

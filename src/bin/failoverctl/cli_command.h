@@ -8,8 +8,6 @@
 #ifndef FAILOVERCTL_CLI_COMMAND_H
 #define FAILOVERCTL_CLI_COMMAND_H
 
-#include <stdbool.h>
-
 #define ARGUMENTS_ANY (~0U)
 
 struct cli;

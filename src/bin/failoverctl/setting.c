@@ -6,7 +6,7 @@
 
 #include "core/settings.h"
 
-_Static_assert(SETTING_PLAIN_MAX >= SETTING_TEXT_MAX,
+static_assert(SETTING_PLAIN_MAX >= SETTING_TEXT_MAX,
     "the output buffer must "
     "be large enough for any setting value");
 

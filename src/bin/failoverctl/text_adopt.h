@@ -9,7 +9,6 @@
 #define FAILOVERCTL_TEXT_ADOPT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 void text_adopt_preview(FILE *out, const char *node, json_t *previews,

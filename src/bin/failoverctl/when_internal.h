@@ -5,8 +5,6 @@
 #ifndef FAILOVERCTL_WHEN_INTERNAL_H
 #define FAILOVERCTL_WHEN_INTERNAL_H
 
-#include <stdbool.h>
-
 #include "core/time_of_day.h"
 #include "when.h"
 

@@ -5,7 +5,6 @@
 #define FAILOVERD_ARCHIVE_PROGRAM_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -312,7 +312,7 @@ static const struct {
 #undef X
 };
 #define ROW_COUNT (sizeof(rows) / sizeof(rows[0]))
-_Static_assert(ROW_COUNT <= REPORT_EVENTS_MAX,
+static_assert(ROW_COUNT <= REPORT_EVENTS_MAX,
     "the event array must have room for one event per table row");
 
 void

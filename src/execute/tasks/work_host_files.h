@@ -9,8 +9,6 @@
 #ifndef FAILOVERD_WORK_HOST_FILES_H
 #define FAILOVERD_WORK_HOST_FILES_H
 
-#include <stdbool.h>
-
 #include "postgres/postgres.h"
 
 int host_files_write_rule(const struct postgres *pg, char *errmsg);

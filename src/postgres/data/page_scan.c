@@ -98,7 +98,7 @@ static enum page_result
 scan_pages(int fd, const struct page_format *format, struct page_place *place,
     int64_t *budget, lsn_t *lsn)
 {
-	_Alignas(4096) uint8_t chunk[CHUNK_BYTES];
+	alignas(4096) uint8_t chunk[CHUNK_BYTES];
 	struct page_header header;
 	size_t size = sizeof(chunk), sound;
 

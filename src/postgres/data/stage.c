@@ -318,7 +318,8 @@ do_steps(struct stage_apply *apply, FILE *in, const char *letters, bool others,
 	int path, rc = 0;
 	char step;
 
-	rewind(in);
+	if (fseek(in, 0, SEEK_SET) != 0)
+		return file_fail(errmsg, "read the list in", STAGE_NAME);
 	while (rc == 0 && fgets(line, sizeof(line), in) != NULL) {
 		if (strcmp(line, LAST_LINE) == 0)
 			return close_files(apply, errmsg);

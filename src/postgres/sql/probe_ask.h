@@ -10,7 +10,6 @@
 #define FAILOVERD_PROBE_ASK_H
 
 #include <libpq-fe.h>
-#include <stdbool.h>
 
 #include "core/monotime.h"
 #include "core/report.h"

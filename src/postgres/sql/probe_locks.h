@@ -7,7 +7,6 @@
 #define FAILOVERD_PROBE_LOCKS_H
 
 #include <libpq-fe.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "core/limits.h"

@@ -9,7 +9,6 @@
 #ifndef FAILOVERD_PROBE_LOGIN_H
 #define FAILOVERD_PROBE_LOGIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/conf.h"
