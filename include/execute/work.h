@@ -51,6 +51,7 @@ struct work {
 struct history_work {
 	struct work work;
 	uint32_t timeline;
+	bool follows_promotion; /* see postgres_rename_partial_wal() */
 	/* Result of the task. */
 	lsn_t begin;
 };

@@ -70,4 +70,12 @@ bool postgres_tidy_unarchived(const struct postgres *pg,
 int postgres_give_up_archiving(const struct postgres *pg, lsn_t end,
     uint32_t segment_bytes, char *errmsg);
 
+/*
+ * With archive_mode, a promotion appends ".partial" to the name of the old
+ * timeline's last segment.  A walsender then cannot serve a standby that is on a
+ * still older timeline in that segment.  This function gives such files their
+ * names back, and marks them as archived, because they are incomplete.
+ */
+void postgres_rename_partial_wal(const struct postgres *pg);
+
 #endif

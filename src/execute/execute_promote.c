@@ -180,6 +180,7 @@ find_fork(struct execute *ex)
 	if (history == NULL)
 		return;
 	history->timeline = ex->server->promote.opened_timeline;
+	history->follows_promotion = true;
 	execute_work(&history->work, "read the new timeline's history",
 	    fork_read);
 }

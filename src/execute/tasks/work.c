@@ -15,6 +15,7 @@
 #include "postgres/postgres_fallback.h"
 #include "postgres/postgres_late_commits.h"
 #include "postgres/postgres_tls.h"
+#include "postgres/postgres_unarchived.h"
 #include "postgres/sql_session.h"
 #include "work_internal.h"
 
@@ -26,6 +27,8 @@ read_history(const struct postgres *pg, struct history_work *history,
 {
 	uint32_t parent;
 
+	if (history->follows_promotion)
+		postgres_rename_partial_wal(pg);
 	return postgres_timeline_begin(pg, history->timeline, &parent,
 	    &history->begin, errmsg);
 }

@@ -330,3 +330,27 @@ postgres_give_up_archiving(const struct postgres *pg, lsn_t end,
 	}
 	return walk.result;
 }
+
+void
+postgres_rename_partial_wal(const struct postgres *pg)
+{
+	const char *wal = PATH_JOIN(pg->data_dir, "pg_wal");
+	struct walk walk = directory_walk(wal, "+([0-9A-F]).partial", NULL);
+
+	while (walk_next(&walk)) {
+		const char *name = PATH_FORMAT("%.*s",
+		    (int)strcspn(walk.name, "."), walk.name);
+		const char *segment = PATH_JOIN(wal, name);
+		const char *status = PATH_FORMAT("%s/archive_status/%s", wal,
+		    name);
+		const char *done = PATH_FORMAT("%s.done", status);
+
+		/* A file without a status file is not PostgreSQL's. */
+		if (access(segment, F_OK) != 0 &&
+		    (rename(PATH_FORMAT("%s.partial.ready", status), done) ==
+			    0 ||
+			rename(PATH_FORMAT("%s.partial.done", status), done) ==
+			    0))
+			(void)rename(walk.path, segment);
+	}
+}
