@@ -98,7 +98,8 @@ event_log_load(struct event_log *log, const struct local *local)
 	FILE *in;
 
 	in = fopen(PATH_JOIN(local->conf.state_dir, "events"), "re");
-	if (in != NULL && fgets(log->cluster, sizeof(log->cluster), in) != NULL)
+	if (in != NULL &&
+	    fgets(log->cluster, sizeof(log->cluster), in) == log->cluster)
 		while (fgets(line, sizeof(line), in) != NULL) {
 			event.id = strtoull(line, &rest, 10);
 			event.time_us = strtoll(rest, &rest, 10);
