@@ -14,7 +14,8 @@ use Time::HiRes qw(time);
 
 use BackupTest;
 
-my $t = BackupTest->new(nodes => 1, initdb_options => ['--wal-segsize=1']);
+my $t = BackupTest->new(nodes => 1, initdb_options => ['--wal-segsize=1'],
+    parameters => { max_prepared_transactions => 2 });
 $t->FailoverdTest::up;
 chown +(getpwnam $t->{user})[2, 3], $t->{scratch};
 my $place = $t->scratch('repository');
@@ -39,7 +40,7 @@ describe
 
 my @methods = split /,/, sql("SELECT coalesce(array_to_string(enumvals, ','), "
     . "'on,off') FROM pg_settings WHERE name = 'wal_compression'");
-sql('ALTER SYSTEM SET max_prepared_transactions = 2', 'CREATE DATABASE shop',
+sql('CREATE DATABASE shop',
     'CREATE SCHEMA sales; CREATE TABLE sales."Old ""Orders""" '
     . '(id serial PRIMARY KEY, note text)',
     join '', map { "CREATE TABLE $_ (id int PRIMARY KEY, note text);" }

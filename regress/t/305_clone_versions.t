@@ -1,4 +1,4 @@
-# 305: a host is added during a rolling upgrade. A coordinator of the first
+# 305: a host is added during a rolling upgrade. A coordinator of the last
 # release clones to a host with the current programs, and vice versa. In both
 # cases, a cancelled clone leaves nothing behind.
 #
@@ -17,7 +17,7 @@ use CloneTest;
 use FailoverdTest qw(slurp);
 use Host;
 
-my $released = Host::first_release() . '/build';
+my $released = Host::release('3732519d') . '/build';
 
 # Returns an empty host on which the cluster's SSH key runs the programs in the
 # given directory.
@@ -67,14 +67,13 @@ brings_up
 	is($n2->status($t->agreed)->{state}, 'streaming', 'n2 streams');
 }
 
-# The cluster's certificates need a format level that the first release lacks.
-my $today = CloneTest->new(nodes => 1, settings => { server_certificates => 'off' })->up;
+my $today = CloneTest->new(nodes => 1)->up;
 
-subtest 'a host of the first release' => sub {
+subtest 'a host of the last release' => sub {
 	brings_up($today, $today->bin_dir, $released);
 };
 
-subtest 'a coordinator of the first release' => sub {
+subtest 'a coordinator of the last release' => sub {
 	local $ENV{FAILOVERD_BINDIR} = $released;
 
 	brings_up(CloneTest->new(nodes => 1)->up,

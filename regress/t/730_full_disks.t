@@ -96,7 +96,9 @@ subtest 'a tablespace has no inodes left' => sub {
 	symlink $path, $link or die "$link: $!\n";
 	ok($t->wait_moved($before), 'a standby takes over');
 	unlink $link;
-	like(($t->ctl('events'))[1] =~ s/\s+/ /gr, qr/failover started: .{0,60}tablespace is full/,
+	# It is a switchover if the best standby's port has not been probed since its start.
+	like(($t->ctl('events'))[1] =~ s/\s+/ /gr,
+	    qr/(?:failover|switchover from \w+ to \w+) started: .{0,60}tablespace is full/,
 	    'an event says why');
 	recovers();
 };
