@@ -53,6 +53,12 @@ struct proof_log {
 	int64_t postmaster_start_us;
 	uint64_t epoch;
 	uint32_t upstream_id;
+	/*
+	 * During a change of primary and just after it, the processors are left to
+	 * the promotion and to the logins of the returning clients.
+	 */
+	enum reign_phase phase;
+	monotime_t held_until;
 	/* Tests shorten every_ms to this; 0 = they do not. */
 	int64_t every_ms;
 };

@@ -137,11 +137,40 @@ test_changes(void)
 	ok(!proofs_are_hurried(&evidence), "... and no longer");
 }
 
+static bool
+begins_after(int64_t ms)
+{
+	(void)after(ms, PROOF_START);
+	proof_hurry(&evidence, PROOF_START, now);
+	return proof_begin(&evidence, PROOF_START, now);
+}
+
+static void
+test_clients_go_first(void)
+{
+	begin(2);
+	report.upstream_id = 1;
+	ok(begins_after(0), "a new agent or upstream holds no attempt back");
+	report.upstream_id = 0;
+	ok(!begins_after(1), "the loss of the upstream does");
+	ok(begins_after(1000), "... for a moment");
+	state.reigns[0].opened = false;
+	(void)after(1, PROOF_START);
+	(void)after(1000, PROOF_START);
+	ok(proof_begin(&evidence, PROOF_AGENT, now),
+	    "a failover that does not end stops no proof");
+	state.reigns[0].opened = true;
+	ok(!begins_after(1) && !begins_after(100),
+	    "the clients of a new primary log in first");
+	ok(begins_after(1000), "... and then the agent");
+}
+
 int
 main(void)
 {
 	test_debts();
 	test_ages();
 	test_changes();
+	test_clients_go_first();
 	return done_testing();
 }

@@ -400,10 +400,11 @@ proofs_gather(struct checker *checker)
 	struct server *server = checker->server;
 	const monotime_t now = checker->local->now;
 
-	if (server->probe == NULL || !guarded_is_running(server) ||
-	    state_phase(&checker->local->state) != REIGN_OPEN)
+	if (server->probe == NULL || !guarded_is_running(server))
 		return;
 	probe_prove_login(server->probe, &server->proofs, now);
+	if (state_phase(&checker->local->state) != REIGN_OPEN)
+		return;
 	if (is_due(checker, PROOF_COMMIT))
 		try_commit(checker);
 	if (is_due(checker, PROOF_REPLICATION))

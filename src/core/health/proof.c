@@ -10,6 +10,8 @@
 #include "core/shorten.h"
 
 #define AGAIN_MS 500 /* the shortest pause after a failure */
+/* The loss of the upstream, and each step of a failover, holds attempts back. */
+#define HOLD_MS 250
 
 const struct proof_row proof_rows[PROOF_COUNT] = {
 #define X(symbol, name, debtor, every_s, limit_s, is_of_server, claim)         \
@@ -122,6 +124,10 @@ proofs_report(struct proof_log *log, const struct state *state,
 	    log->postmaster_start_us != report->postmaster_start_us ||
 	    log->upstream_id != report->upstream_id;
 
+	if ((log->epoch != 0 && log->phase != state_phase(state)) ||
+	    (log->upstream_id != 0 && report->upstream_id == 0))
+		log->held_until = monotime_add_ms(now, HOLD_MS);
+	log->phase = state_phase(state);
 	log->epoch = epoch;
 	log->postmaster_start_us = report->postmaster_start_us;
 	log->upstream_id = report->upstream_id;
@@ -165,7 +171,8 @@ proof_begin(struct proof_log *log, enum proof_id id, monotime_t now)
 	struct proof_record *record = &log->each[id];
 
 	if (record->state == PROOF_NOT_OWED ||
-	    monotime_before(now, record->due))
+	    monotime_before(now, record->due) ||
+	    monotime_before(now, log->held_until))
 		return false;
 	record->due = retry_time(log, id, now);
 	return true;

@@ -232,7 +232,8 @@ clients_poll(struct clients *clients, const struct probe_login *way,
 		go_on(clients);
 		return;
 	}
-	if (!is_due(clients, sample, now))
+	if (monotime_before(now, clients->held_until) ||
+	    !is_due(clients, sample, now))
 		return;
 	clients->loaded_us = sample->loaded_us;
 	clients->round_began = now;

@@ -37,6 +37,7 @@ struct clients { /* read-only outside probe_clients.c */
 	int64_t loaded_us; /* when the server loaded its configuration */
 	struct login_check check;
 	bool is_hurried;
+	monotime_t held_until; /* see struct proof_log */
 	/* the start and result of a round that the proof has not taken yet */
 	monotime_t concluded;
 	enum proof_state result;

@@ -104,6 +104,7 @@ probe_prove_login(struct probe *probe, struct proof_log *log, monotime_t now)
 		    clients->result == PROOF_HOLDS ? "" : clients->error,
 		    clients->concluded);
 	clients->concluded = monotime_never();
+	clients->held_until = log->held_until;
 	clients->is_hurried |= proof_begin(log, PROOF_LOGIN, now);
 }
 
