@@ -215,6 +215,39 @@ test_another_timeline(void)
 	    "a timeline of that number that began elsewhere");
 }
 
+#define STATUS "pg_wal/archive_status"
+
+static bool
+has(const char *directory, uint32_t number, const char *suffix)
+{
+	return access(path_of(directory, segment(9, number), suffix), F_OK) ==
+	    0;
+}
+
+static void
+test_partial(void)
+{
+	if (mkdir(PATH_JOIN(top, STATUS), 0700) != 0)
+		abort();
+	for (uint32_t i = 1; i <= 4; i++)
+		put(path_of("pg_wal", segment(9, i), ".partial"), "part", 4);
+	put(path_of(STATUS, segment(9, 1), ".partial.ready"), "", 0);
+	put(path_of(STATUS, segment(9, 2), ".partial.done"), "", 0);
+	put(path_of(STATUS, segment(9, 4), ".partial.ready"), "", 0);
+	put(path_of("pg_wal", segment(9, 4), ""), "whole", 5);
+	postgres_rename_partial_wal(&pg);
+	for (uint32_t i = 1; i <= 2; i++)
+		ok(has("pg_wal", i, "") && has(STATUS, i, ".done") &&
+			!has(STATUS, i, ".partial.ready"),
+		    "a timeline's last segment gets its name back, and is "
+		    "never archived under it");
+	ok(has("pg_wal", 3, ".partial") && !has("pg_wal", 3, ""),
+	    "another program's file keeps its name");
+	ok(file_has_text(path_of("pg_wal", segment(9, 4), ""), "whole") &&
+		!has(STATUS, 4, ".done"),
+	    "a whole segment is neither replaced nor marked as archived");
+}
+
 int
 main(void)
 {
@@ -230,6 +263,7 @@ main(void)
 	test_overwritten_record();
 	test_aside();
 	test_another_timeline();
+	test_partial();
 	directory_clear(top, "*", errmsg);
 	rmdir(top);
 	return done_testing();
