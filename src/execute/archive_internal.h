@@ -74,6 +74,7 @@ struct archive_part {
 	struct { /* the wait ahead of a stop; see archiver_stop.c */
 		uint64_t index; /* of the order */
 		bool is_over, is_filled;
+		bool is_topped_up; /* has begun again after the checkpoint */
 		unsigned fills;
 		monotime_t filling_since;
 		char file[WAL_NAME_MAX];

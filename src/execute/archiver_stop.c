@@ -30,25 +30,32 @@
 
 /*
  * With archive_mode, a shutdown pads the current WAL file, and clients wait until
- * a standby has all of it.  So the file is filled beforehand, but for a megabyte, in
- * pieces that hold up no commit for long.  Consumers of this database would get the
- * messages.  The result is 't' after a piece, and 'f' while a standby is behind.
+ * a standby has all of it.  So the file is filled beforehand, in pieces that hold up
+ * no commit for long.  A megabyte is left for what clients write until the end of the
+ * checkpoint.  After that ($1), three times as much is left as they have used of it.
+ *
+ * Consumers of this database would get the messages.  The result is 't' after a
+ * piece, and 'f' while a standby is behind.
  */
-#define FILL_SQL                                                               \
-	"SELECT CASE WHEN is_behind THEN false"                                \
-	"  ELSE pg_logical_emit_message(true, 'failoverd',"                    \
-	"   repeat(' ', least(room - 1000000, 4000000)::int)) IS NOT NULL"     \
-	"  END, set_config('synchronous_commit', 'local', true)"               \
-	" FROM pg_size_bytes(current_setting('wal_segment_size')) size,"       \
-	" LATERAL (SELECT size - (pg_current_wal_insert_lsn() - '0/0') % size" \
-	"  AS room, EXISTS (SELECT FROM pg_stat_get_wal_senders()"             \
-	"   WHERE sync_priority > 0"                                           \
-	"   AND pg_current_wal_flush_lsn() - flush_lsn > 500000)"              \
-	"  AS is_behind) w"                                                    \
-	" WHERE current_setting('archive_mode') <> 'off' AND size <= 2 ^ 24"   \
-	" AND (room > 1500000 OR is_behind) AND NOT EXISTS (SELECT"            \
-	"  FROM pg_get_replication_slots(),"                                   \
-	"   pg_stat_get_activity(pg_backend_pid()) WHERE datoid = datid)"
+static const char fill_sql[] =
+    "SELECT CASE WHEN is_behind THEN false"
+    "  ELSE pg_logical_emit_message(true, 'failoverd',"
+    "   repeat(' ', least(excess, 4000000)::int)) IS NOT NULL"
+    "  END, set_config('synchronous_commit', 'local', true)"
+    " FROM pg_size_bytes(current_setting('wal_segment_size')) size,"
+    " LATERAL (SELECT size - (pg_current_wal_insert_lsn() - '0/0') % size"
+    "  AS room, EXISTS (SELECT FROM pg_stat_get_wal_senders()"
+    "   WHERE sync_priority > 0"
+    "   AND pg_current_wal_flush_lsn() - flush_lsn > 500000)"
+    "  AS is_behind OFFSET 0) w,"
+    " LATERAL (SELECT CASE WHEN NOT $1::bool THEN room - 1000000"
+    "  WHEN room > 1000000 THEN 0"
+    "  ELSE room - greatest(3 * (1000000 - room), 128000) END AS excess) e"
+    " WHERE current_setting('archive_mode') <> 'off' AND size <= 2 ^ 24"
+    " AND (excess > 100000 OR is_behind) AND NOT EXISTS (SELECT"
+    "  FROM pg_get_replication_slots(),"
+    "   pg_stat_get_activity(pg_backend_pid()) WHERE datoid = datid)";
+
 #define FILLS_MAX    4
 #define FILL_MS	     5000
 #define FILL_POLL_MS 10
@@ -71,14 +78,21 @@ static bool
 fills_wal_file(struct execute *ex)
 {
 	struct archive_part *part = ex->archive;
+	const bool is_checkpointed = execute_checkpoint_is_made(ex);
+	const char *param = is_checkpointed ? "true" : "false";
 
 	if (monotime_is_never(part->stop.filling_since))
 		part->stop.filling_since = ex->local->now;
+	if (is_checkpointed && !part->stop.is_topped_up) {
+		part->stop.is_topped_up = true;
+		part->stop.is_filled = false;
+		part->stop.fills = 0;
+	}
 	if (part->stop.is_filled ||
 	    monotime_diff_ms(ex->local->now, part->stop.filling_since) >
 		FILL_MS)
 		return false;
-	execute_sql(ex, "fill the WAL file", SQL_FILL_WAL, FILL_SQL, 0, NULL,
+	execute_sql(ex, "fill the WAL file", SQL_FILL_WAL, fill_sql, 1, &param,
 	    SQL_MS, filled);
 	return true;
 }
@@ -152,6 +166,7 @@ archiver_delays_stop(struct execute *ex)
 		part->stop.file[0] = '\0';
 		/* A node that leaves has no time for this. */
 		part->stop.is_filled = part->stop.is_over || ex->local->leaving;
+		part->stop.is_topped_up = part->stop.is_filled;
 		part->stop.fills = 0;
 		part->stop.filling_since = monotime_never();
 	}
