@@ -221,6 +221,41 @@ test_stalled_list(void)
 	ok(list_is(1, 2, 3), "... so that commits stay synchronous");
 }
 
+/*
+ * Commits wait for n2 and n3 of five nodes, and n4 and n5 do not stream.  n2 gets no
+ * more WAL.  Returns k of the list that is wanted then, or that of the present one.
+ */
+static int
+standbys_awaited_if(bool n3_stalls_too)
+{
+	struct report *primary;
+
+	cluster_start(5);
+	sync_begin(2, 2, 3);
+	sync_done();
+	confirm();
+	report_of(4)->receiver_streaming = false;
+	report_of(5)->receiver_streaming = false;
+	primary = report_of(1);
+	for (int i = 0; i < 12; i++) {
+		pass_ms(200);
+		primary->flush_lsn.value += 100;
+		if (!n3_stalls_too || i < 6)
+			primary->walsenders[1].flush = primary->flush_lsn;
+		say_all();
+	}
+	return wanted() == CMD_SYNC_BEGIN ? wanted_list()->k : w.state.sync.k;
+}
+
+static void
+test_failing_list(void)
+{
+	is_int(standbys_awaited_if(false), 1,
+	    "commits go on with the one standby that works");
+	is_int(standbys_awaited_if(true), 2,
+	    "k is not lowered for one that has stalled too");
+}
+
 static void
 test_join(void)
 {
@@ -599,6 +634,7 @@ main(void)
 	test_leave();
 	test_stalled();
 	test_stalled_list();
+	test_failing_list();
 	test_join();
 	test_needed();
 	test_durability();
