@@ -103,6 +103,15 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
  * has a type.
  */
 #define PROBE_SQL_HBA_WRONG	"(error IS NOT NULL AND type IS NULL)"
+/*
+ * The error repeats the word that is wrong, which may be part of an LDAP or RADIUS
+ * secret.  That word stays only in the errors about other fields.
+ */
+#define PROBE_SQL_HBA_ERROR						\
+	"CASE WHEN error ~ '^(invalid (authentication method|CIDR|IP)|"	\
+	"authentication (method|option) \"|could not open)[^=]*$'"	\
+	" THEN error ELSE pg_catalog.regexp_replace(error,"		\
+	" ':? ?\".*|: .*', ' [secret]') END"
 #define PROBE_SQL_HBA_ERRORS						\
 	"WITH lines AS (SELECT number, line FROM regexp_split_to_table("\
 	"  pg_read_file(current_setting('hba_file')), '\\n')"		\
@@ -112,7 +121,7 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
 	"   AS first, substring(line FROM '\"(.*)\"') AS file FROM lines" \
 	"  WHERE line ~ '^# From (here on|line \\d+ of)')"		\
 	" SELECT coalesce(r.line_number - b.number - 1 + b.first,"	\
-	"  r.line_number), r.error, coalesce(b.file,"			\
+	"  r.line_number), " PROBE_SQL_HBA_ERROR ", coalesce(b.file,"	\
 	"  to_jsonb(r) ->> 'file_name', current_setting('hba_file'))"	\
 	" FROM pg_hba_file_rules() r LEFT JOIN LATERAL (SELECT * FROM begins" \
 	"  WHERE number < r.line_number AND coalesce("			\

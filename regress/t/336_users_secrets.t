@@ -76,6 +76,20 @@ warns(qr/until it works: denied: \*\*\* pg_wal/, "the error of the server's own 
 warns(qr/restore_command is set to '\S+tool \[secret\] %f %p'/, '... and so is an overridden command');
 nothing_leaks("with the hosts' own commands");
 
+# --- Mistakes in pg_hba.conf --------------------------------------------------
+
+my $hba = $t->node($t->primary)->data_dir . '/pg_hba.conf';
+my $rules = slurp($hba);
+my $ldap = 'host x all 127.0.0.1/32 ldap ldapserver=127.0.0.1 ldapbasedn=dc';
+for ([ "$ldap ldapbindpasswd= Hush20", qr/not in name=value format \[secret\]/ ],
+    [ "$ldap\nldapbindpasswd=Hush21", qr/invalid connection type \[secret\]/ ],
+    [ 'host x all 127.0.0.1/32 scram', qr/invalid authentication method "scram"/ ]) {
+	spew($hba, "$rules$_->[0]\n");
+	warns($_->[1], "check has $_->[1]");
+}
+spew($hba, $rules);
+nothing_leaks('after mistakes in pg_hba.conf');
+
 # --- The cluster's settings ---------------------------------------------------
 
 $t->succeeds(qw(config set --yes), "archive_command=KEY='Hush6 Hush7' $tool --to sftp://me:Hush8\@vault/%f %p",

@@ -95,7 +95,8 @@
 	"  extract(epoch FROM modification)::text"                             \
 	"  FROM pg_stat_file(current_setting('hba_file'), true)"               \
 	"  WHERE modification < now() - interval '5 s'"                        \
-	" UNION ALL SELECT 'hba_error', line_number::text, error"              \
+	" UNION ALL SELECT 'hba_error',"                                       \
+	"  line_number::text, " PROBE_SQL_HBA_ERROR                            \
 	"  FROM rules WHERE " PROBE_SQL_HBA_WRONG                              \
 	" UNION ALL SELECT 'hba_reject', '', '' FROM rules"                    \
 	"  WHERE n = (SELECT n FROM reject)"                                   \

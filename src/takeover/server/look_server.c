@@ -243,9 +243,9 @@ ask_server(const struct postgres *pg, PGconn *conn, struct findings *look)
 		    "seqno DESC LIMIT 1), boot_val)",
 		    lost_socket, look);
 	each_row(conn,
-	    "SELECT line_number, error FROM "
-	    "pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL AND "
-	    "error !~ 'cannot match' LIMIT 3",
+	    "SELECT line_number, " PROBE_SQL_HBA_ERROR
+	    " FROM pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL"
+	    " AND error !~ 'cannot match' LIMIT 3",
 	    bad_hba, look);
 	/*
 	 * The excluded settings are managed by failoverd, or name locations
