@@ -66,4 +66,10 @@ for my $is_damaged (0, 1) {
 }
 like($t->agreed->{backups}{repositories}[0]{backup}{text}, qr/nothing expires/, '... and status says so');
 
+my @started = map { $t->sql($_, 'SELECT pg_postmaster_start_time()') } qw(n1 n2);
+$t->done('backups are turned off', qw(backup off --yes));
+is_deeply([ map { $t->sql($_, 'SELECT pg_postmaster_start_time()') } qw(n1 n2) ], \@started,
+    '... without a restart, since archive_mode was on before');
+is($t->sql('primary', 'SHOW archive_command'), 'true', '... and no WAL piles up');
+
 done_testing();

@@ -96,10 +96,13 @@ primary_change_preview_restart(struct cli *cli, struct answer *answer)
 }
 
 int
-primary_change_restart(struct cli *cli, struct answer *answer)
+primary_change_restart(struct cli *cli, bool only_pending,
+    struct answer *answer)
 {
-	if (cli_call(cli, "restart",
-		primary_change_args(cli, restart_all_args(cli)), "jobs",
+	json_t *args = restart_all_args(cli);
+
+	json_object_set_new(args, "pending", json_boolean(only_pending));
+	if (cli_call(cli, "restart", primary_change_args(cli, args), "jobs",
 		answer) != EXIT_DONE)
 		return -1;
 	answer_clear(answer);

@@ -31,9 +31,10 @@ int primary_change_preview_restart(struct cli *cli, struct answer *answer);
 int primary_change_preview_restore(struct cli *cli, struct answer *answer);
 
 /*
- * Restarts PostgreSQL on all nodes and waits for the restart to finish.
- * Returns 0, or -1 with the error in answer.
+ * Restarts PostgreSQL on all nodes, or only where a setting waits for that, and
+ * waits for the restart to finish.  Returns 0, or -1 with the error in answer.
  */
-int primary_change_restart(struct cli *cli, struct answer *answer);
+int primary_change_restart(struct cli *cli, bool only_pending,
+    struct answer *answer);
 
 #endif

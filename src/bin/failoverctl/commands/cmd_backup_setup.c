@@ -590,7 +590,8 @@ apply_setup(struct backup_setup *s)
 		    s->spec),
 		"backup list", &s->answer) != EXIT_DONE)
 		return -1;
-	if (s->restart && primary_change_restart(s->cli, &restart) != 0) {
+	if (s->restart &&
+	    primary_change_restart(s->cli, false, &restart) != 0) {
 		answer_clear(&s->answer);
 		s->answer = restart;
 		return -1;
@@ -766,6 +767,26 @@ confirm_off(struct cli *cli, const json_t *repository, bool last,
 	return -1;
 }
 
+/* Returns true if every node has reloaded, and so knows whether it must restart. */
+static bool
+reload_all(struct cli *cli)
+{
+	struct answer answer = { 0 };
+	json_t *names = json_array(), *name;
+	bool has_reloaded = cli_find_data_nodes(cli, NULL, names, &answer) == 0;
+	size_t i;
+
+	json_array_foreach(names, i, name) {
+		has_reloaded &= cli_call(cli, "reload",
+				    json_pack("{s:O}", "node", name), "status",
+				    &answer) == EXIT_DONE;
+		answer_clear(&answer);
+	}
+	answer_clear(&answer);
+	json_decref(names);
+	return has_reloaded;
+}
+
 int
 backup_off(struct cli *cli)
 {
@@ -782,7 +803,8 @@ backup_off(struct cli *cli)
 		&answer) == EXIT_DONE &&
 	    json_array_size(all) > 0) {
 		answer_clear(&answer);
-		if (!last || primary_change_restart(cli, &answer) == 0)
+		if (!last ||
+		    primary_change_restart(cli, reload_all(cli), &answer) == 0)
 			answer_set(&answer, EXIT_DONE, NULL, "%s",
 			    last ? "backups are turned off" :
 				   "one repository remains in use for backups");
