@@ -63,6 +63,13 @@ enum slot_verdict {
 enum slot_verdict slot_copy_judge(struct slot_proof *proof,
     const struct slot_feedback *feedback, const struct slot_position *original,
     const struct slot_position *copy);
+/*
+ * The catalog_xmin of a physical slot only moves forward, unless the standby stops
+ * its feedback.  Returns true if only that can make the copy usable, because the
+ * feedback for other copies has passed a slot that stands still.
+ */
+bool slot_copy_is_overtaken(uint32_t feedback_xmin,
+    const struct slot_position *original, const struct slot_position *copy);
 /* Returns the position to which the copy may be advanced. */
 lsn_t slot_copy_target(const struct slot_position *original,
     const struct slot_position *copy, lsn_t replayed);

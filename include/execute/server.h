@@ -196,6 +196,7 @@ struct server {
 	struct server_certificate certificate;
 	struct logical_watch *logical; /* NULL until PostgreSQL has run */
 	bool has_logical_slots;	       /* as its last round found */
+	bool pauses_feedback;	       /* see struct logical_round */
 	struct wal_check wal;
 	struct { /* see configuration_keeper.h */
 		/* the node may not have the cluster-wide configuration yet */

@@ -30,6 +30,7 @@ struct files {
 	uint32_t self_id, self_incarnation, member_count, apply_delay_ms;
 	bool some_observed;		  /* some members are not adopted yet */
 	enum setting_switch copies_slots; /* copy_logical_slots */
+	bool pauses_feedback;		  /* see struct logical_round */
 	char self_name[NAME_MAX_LEN + 1];
 	bool is_starting;
 	char link_address[POSTGRES_ADDRESS_MAX]; /* for postgres_listen() */

@@ -52,7 +52,8 @@ struct logical_slot {
 		int64_t restart_due_ms;
 		unsigned restarts, failures;
 		bool awaits_restart;
-		bool consumer_seen; /* on the new primary */
+		bool has_paused_feedback; /* for the present copy */
+		bool consumer_seen;	  /* on the new primary */
 	} progress;
 	lsn_t target; /* The copy should be advanced, unless this is 0. */
 	enum {
@@ -90,13 +91,14 @@ struct logical_round {
 	/* These are kept from round to round. */
 	PGconn *local;
 	uint64_t connected_route;
-	int64_t route_since_ms, failover_due_ms;
+	int64_t route_since_ms, failover_due_ms, pause_end_ms;
 	struct logical_list originals;
 
 	/* These are the results. */
 	bool is_idle; /* No slot can be made until a server is restarted. */
 	bool has_compared; /* The primary has answered. */
 	bool awaits_consumers, has_slots;
+	bool pauses_feedback; /* hot_standby_feedback must be off for now. */
 	char event[TEXT_MAX_LEN + 1]; /* what was done to a slot, or "" */
 	uint32_t own_copies;
 	char uncopied[SLOTS_TEXT_MAX + 1];

@@ -296,6 +296,7 @@ struct postgres_owned {
 	const char *synchronized_slots;
 	enum setting_switch copies_slots;	/* copy_logical_slots */
 	bool has_logical_slots;		/* see logical_has_slots() */
+	bool pauses_feedback;		/* see struct logical_round */
 	const char *archive_command;	/* NULL = leave the user's */
 	bool archive_mode;		/* on, unless the user's is */
 	const char *archive_gate;	/* the program that runs it; NULL or

@@ -466,6 +466,8 @@ static const struct {
 	    "slot_copy_rule_test" },
 	{ "slot-feedback-gap", "... without interruption",
 	    "slot_copy_rule_test" },
+	{ "slot-overtaken", "... which begins again for an older slot",
+	    "slot_copy_rule_test" },
 	{ "slot-catalog-xmin", "... and the catalog rows from before it",
 	    "slot_copy_rule_test" },
 	{ "slot-wal", "... and its WAL", "slot_copy_rule_test" },

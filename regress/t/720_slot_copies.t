@@ -146,6 +146,33 @@ subtest 'a subscription, and a consumer that is ahead' => sub {
 	    'the forecast'), 'the remedy for the subscription works');
 };
 
+subtest 'a slot that nobody reads, beside one that is read' => sub {
+	my $read = "SELECT count(*) FROM pg_logical_slot_get_changes('busy', NULL, NULL)";
+
+	$t->sql($create =~ s/cdc/busy/r);
+	$t->wait_copied;
+	# In a pause no standby is restarted for its copy of the second slot.
+	$t->command('pause');
+	$t->sql($create, 'INSERT INTO orders VALUES (7)');
+	$t->wait_until(sub {
+		$t->sql('SELECT txid_current()', 'CHECKPOINT', $read, q{SELECT bool_and(
+		    age(s.catalog_xmin) < age(cdc.catalog_xmin))
+		    FROM pg_replication_slots s, pg_replication_slots cdc
+		    WHERE s.slot_type = 'physical' AND cdc.slot_name = 'cdc'}) eq 't';
+	}, 60, 'feedback beyond the second slot') or die "stopped\n"
+	    if $t->sql('SHOW server_version_num') < 170000;
+	$t->command('resume');
+	$t->wait_until(sub { $t->sql('CHECKPOINT', $read);
+	    $t->agreed->{health} eq 'healthy' }, 60, 'the copies') or die "stopped\n";
+	$t->wait_copied;
+	my $old = $t->fail_primary('host');
+	is($t->sql($count), 2, 'a failover keeps both');
+	is_deeply(unread(), [7], '... with the unread change');
+	$t->sql(map { "SELECT pg_drop_replication_slot('$_')" } qw(busy cdc));
+	$t->start($old);
+	ok(wait_dropped($_), "$_ drops its copies") for $t->standbys;
+};
+
 subtest 'a copy without feedback is not offered' => sub {
 	$t->sql($create);
 	$t->wait_copied;

@@ -60,6 +60,22 @@ test_cases(void)
 	    "old minor versions keep no copy");
 }
 
+static void
+test_overtaken(void)
+{
+	struct slot_position original = { 1, { 100 }, { 200 }, 50 },
+			     copy = original;
+
+	ok(slot_copy_is_overtaken(51, &original, &copy),
+	    "feedback that has passed an unread slot must begin again");
+	ok(!slot_copy_is_overtaken(50, &original, &copy) &&
+		!slot_copy_is_overtaken(0, &original, &copy),
+	    "but not before it has");
+	original.catalog_xmin = 51;
+	ok(!slot_copy_is_overtaken(51, &original, &copy),
+	    "nor for a copy that can catch up");
+}
+
 /* A position in the WAL counts seconds, with one transaction in each. */
 struct model {
 	uint64_t random, epoch;
@@ -180,6 +196,7 @@ main(void)
 	mutant = getenv("MUTANT");
 #endif
 	test_cases();
+	test_overtaken();
 	test_simulation();
 	return done_testing();
 }

@@ -43,6 +43,7 @@ start_hba_hash(const struct execute *ex)
 	    ex->order.upstream_id))) * FNV_PRIME;
 	hash = (hash ^ (uint64_t)state->settings.copy_logical_slots) * FNV_PRIME;
 	hash = (hash ^ ex->server->has_logical_slots) * FNV_PRIME;
+	hash = (hash ^ ex->server->pauses_feedback) * FNV_PRIME;
 	hash += ex->server->origins.version;
 	return must_send_no_wal(ex) ? ~hash : hash;
 }
@@ -122,6 +123,7 @@ start_fill(struct work *work, struct files *files, uint32_t upstream_id,
 	files->some_observed = state_watched_members(&ex->local->state) > 0;
 	files->copies_slots =
 	    (enum setting_switch)ex->local->state.settings.copy_logical_slots;
+	files->pauses_feedback = ex->server->pauses_feedback;
 	files->ssn = *ssn;
 	/* Whoever waits for a standby of a new primary waits for this. */
 	files->need_not_last = upstream_id != 0;

@@ -202,6 +202,7 @@ round_done(void *job, const char *error)
 	if (round->event[0] != '\0')
 		server_note_cut_short(watch->server, round->event);
 	watch->server->has_logical_slots = round->has_slots;
+	watch->server->pauses_feedback = round->pauses_feedback;
 	watch->report = round->report;
 	memcpy(watch->uncopied, round->uncopied, sizeof(watch->uncopied));
 	watch->epoch = round->epoch;

@@ -51,6 +51,17 @@ slot_copy_judge(struct slot_proof *proof, const struct slot_feedback *feedback,
 							SLOT_COPY_NEEDS_ADVANCE;
 }
 
+bool
+slot_copy_is_overtaken(uint32_t feedback_xmin,
+    const struct slot_position *original, const struct slot_position *copy)
+{
+	return feedback_xmin != 0 && copy->identity != 0 &&
+	    copy->identity == original->identity &&
+	    xid_precedes(copy->catalog_xmin, feedback_xmin) &&
+	    xid_precedes(original->catalog_xmin, feedback_xmin) &&
+	    !RULE_OFF("slot-overtaken");
+}
+
 lsn_t
 slot_copy_target(const struct slot_position *original,
     const struct slot_position *copy, lsn_t replayed)

@@ -89,6 +89,7 @@ work_write_files(const struct postgres *pg, const struct files *files,
 	owned.synchronized_slots = files->sync_slots;
 	owned.copies_slots = files->copies_slots;
 	owned.has_logical_slots = logical_has_slots(pg);
+	owned.pauses_feedback = files->pauses_feedback;
 	owned.max_members = files->member_count;
 	owned.some_observed = files->some_observed;
 	owned.slot_keep_mb = postgres_slot_keep_mb(pg);

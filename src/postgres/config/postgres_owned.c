@@ -370,7 +370,11 @@ static void
 put_logical(struct text_buffer *out, const struct postgres *pg,
     const struct postgres_owned *owned)
 {
-	if (owned->has_logical_slots && needs_feedback(pg, owned))
+	if (owned->pauses_feedback)
+		text_add(out,
+		    "\n# The primary is to forget the feedback so far.\n"
+		    "hot_standby_feedback = off\n");
+	else if (owned->has_logical_slots && needs_feedback(pg, owned))
 		text_add(out,
 		    "\n# The copies of logical slots need this.\n"
 		    "hot_standby_feedback = on\n%s",

@@ -26,10 +26,12 @@
 /* Feedback takes up to a second to pass through each cascading standby. */
 #define RELAY_MS     INT64_C(2000)
 #define FAILURES_MAX 3
+/* A pause of the feedback ends after this time even if it has had no effect. */
+#define PAUSE_MS 10000
 
 struct local_facts {
 	struct logical_list slots;
-	bool is_logical, is_recent, sends_feedback;
+	bool is_logical, is_recent, sends_feedback, relays_feedback;
 	long free_slots;
 	lsn_t replayed;
 };
@@ -71,7 +73,8 @@ read_local(struct logical_round *round, struct local_facts *facts, char *errmsg)
 	row = sql_query_within(round->local,
 	    "SELECT current_setting('wal_level'), pg_last_wal_replay_lsn(),"
 	    " current_setting('max_replication_slots')::int - count(*),"
-	    " current_setting('hot_standby_feedback')::bool"
+	    " current_setting('hot_standby_feedback')::bool,"
+	    " bool_or(plugin IS NULL AND catalog_xmin IS NOT NULL)"
 	    " FROM pg_get_replication_slots()",
 	    NULL, LOGICAL_QUERY_MS, errmsg);
 	if (row == NULL)
@@ -82,6 +85,7 @@ read_local(struct logical_round *round, struct local_facts *facts, char *errmsg)
 	(void)lsn_parse(PQgetvalue(row, 0, 1), &facts->replayed);
 	facts->free_slots = strtol(PQgetvalue(row, 0, 2), NULL, 10);
 	facts->sends_feedback = PQgetvalue(row, 0, 3)[0] == 't';
+	facts->relays_feedback = PQgetvalue(row, 0, 4)[0] == 't';
 	PQclear(row);
 	return 0;
 }
@@ -130,6 +134,8 @@ read_feedback(struct logical_round *round, struct slot_feedback *feedback,
 		feedback->route = fnv_add_text(feedback->route,
 		    PQgetvalue(row, 0, 2));
 		PQclear(row);
+		if (i == 0 && xmin == 0)
+			round->pause_end_ms = 0;
 		is_complete = is_complete && xmin != 0;
 		if (i == 0 || (int32_t)(xmin - feedback->catalog_xmin) > 0)
 			feedback->catalog_xmin = xmin;
@@ -219,6 +225,7 @@ judge_copy(struct logical_round *round, const struct local_facts *facts,
 	if (mark->kind == SLOT_MARK_NEW) {
 		progress->proof = (struct slot_proof){ 0 };
 		progress->failures = 0;
+		progress->has_paused_feedback = false;
 		if (mark->epoch != round->epoch)
 			return "it may be ahead of the new primary's WAL";
 	} else
@@ -233,9 +240,10 @@ judge_copy(struct logical_round *round, const struct local_facts *facts,
 	    &original->position, &copy->position);
 	if (verdict == SLOT_COPY_USELESS)
 		return "it was invalidated, or the primary's slot has changed";
-	if (verdict == SLOT_COPY_USABLE)
+	if (verdict == SLOT_COPY_USABLE) {
 		progress->restarts = 0;
-	else
+		progress->has_paused_feedback = false;
+	} else
 		explain(round,
 		    verdict == SLOT_COPY_NEEDS_FEEDBACK ?
 			"hot_standby_feedback has not reached the primary" :
@@ -255,6 +263,36 @@ judge_copy(struct logical_round *round, const struct local_facts *facts,
 	return mark->kind == SLOT_MARK_PROVEN && verdict != SLOT_COPY_USABLE ?
 	    "its state cannot be saved" :
 	    NULL;
+}
+
+/*
+ * Returns true while the feedback is to be off, so that it can begin again with an
+ * older catalog_xmin.  No copy may count as usable meanwhile.  A standby that streams
+ * from this one could miss the pause, and rely on feedback that it has not had.
+ */
+static bool
+pauses_feedback(struct logical_round *round, const struct local_facts *facts,
+    const struct slot_feedback *feedback)
+{
+	EACH_SLOT(copy, &facts->slots) {
+		struct logical_slot *original = logical_find(&round->originals,
+		    copy->name);
+
+		if (facts->relays_feedback || !is_wanted(round, original) ||
+		    original->progress.has_paused_feedback ||
+		    logical_read_mark(&round->pg, copy->name).kind !=
+			SLOT_MARK_UNPROVEN ||
+		    !slot_copy_is_overtaken(feedback->catalog_xmin,
+			&original->position, &copy->position))
+			continue;
+		log_info("slots",
+		    "turning hot_standby_feedback off for a moment, because it "
+		    "has passed the catalog_xmin of slot \"%s\"",
+		    copy->name);
+		original->progress.has_paused_feedback = true;
+		round->pause_end_ms = feedback->seen_ms + PAUSE_MS;
+	}
+	return feedback->seen_ms < round->pause_end_ms;
 }
 
 static void
@@ -349,6 +387,10 @@ run_on_standby(struct logical_round *round, struct local_facts *facts,
 	} else if (facts->slots.count > 0) {
 		if (read_local(round, facts, errmsg) != 0)
 			return -1;
+		round->pauses_feedback = pauses_feedback(round, facts,
+		    &feedback);
+		if (round->pauses_feedback)
+			feedback.catalog_xmin = 0;
 		judge_copies(round, facts, &feedback);
 	}
 	round->own_copies = 0;
@@ -473,6 +515,7 @@ logical_run_round(struct logical_round *round)
 	}
 	memset(&round->report, 0, sizeof(round->report));
 	round->has_compared = round->awaits_consumers = false;
+	round->pauses_feedback = false;
 	round->event[0] = '\0';
 	round->lost_ms = logical_load_harm(&round->pg, MARKER_SLOTS_LOST,
 	    &round->report.lost);
