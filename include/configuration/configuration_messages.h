@@ -94,8 +94,12 @@
 	X(JSON, id, "id", ALWAYS)
 #define CONFIG_INSTALL_FIELDS(X) X(NUMBER, version, "version", ALWAYS)
 
-/* In config-rules, a standby sends the digests of its rules, or "". */
+/*
+ * In config-rules, a standby sends the digests of its rules, or "".  The coordinator
+ * awaits the sharing of the primary's last edit.
+ */
 #define CONFIG_RULES_FIELDS(X) \
+	X(FLAG, awaits, "awaits", ALWAYS) \
 	X(NUMBER, version, "version", ALWAYS) \
 	X(TEXT, hba, "hba", ALWAYS) \
 	X(TEXT, ident, "ident", ALWAYS)

@@ -39,6 +39,8 @@ void	execute_watch_trouble(struct execute *execute, struct report *own);
  * now, and read again.
  */
 void	execute_reload(struct execute *execute);
+/* The same for the user's rule files alone, and only if they have changed. */
+void	execute_take_rules(struct execute *execute);
 /* Have they been, since? */
 bool	execute_is_reloaded(const struct execute *execute);
 /*

@@ -20,7 +20,12 @@ struct rule_sharing {
 	monotime_t retry_at, tell_at;
 };
 
+/* A planned change of the primary waits this long for its rules to be shared. */
+#define RULE_SHARING_WAIT_MS 3000
+
 void rule_sharing_turn(struct rule_sharing *sharing);
+/* Returns true if the rule files may have an edit that is about to be shared. */
+bool rule_sharing_is_behind(const struct rule_sharing *sharing);
 /* Takes the config_rules in which a standby has sent its digests. */
 void rule_sharing_hear(struct rule_sharing *sharing, const json_t *message);
 

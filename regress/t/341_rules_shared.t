@@ -152,6 +152,17 @@ subtest 'a standby that is promoted with an edit' => sub {
 	comes_true(sub { replacements() == 2 }, 'an event says so');
 };
 
+subtest 'an edit on the primary just before a switchover' => sub {
+	for ([ $open, 'n1', 'n2', '4MB' ], [ $shut, 'n2', 'n1', 'refused' ]) {
+		my ($rules, $from, $to, $answer) = @$_;
+
+		$t->wait_healthy or BAIL_OUT('not healthy');
+		edit($from, $rules);
+		$t->succeeds('switchover', $to, '--yes');
+		all_say($answer, "$to goes on with the rules of $from");
+	}
+};
+
 subtest 'a long file' => sub {
 	edit('n1', $open . "host long all 10.0.0.1/32 reject\n" x 3000);
 	all_say('4MB', 'it reaches all nodes');

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "execute/execute.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
 #include "postgres/disks.h"
@@ -114,6 +115,12 @@ tried(struct work *work)
 		part->hba.judged = 0;
 		part->hba.answering = answering;
 	}
+}
+
+void
+execute_take_rules(struct execute *ex)
+{
+	ex->start->hba.asked = true;
 }
 
 bool

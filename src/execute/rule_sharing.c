@@ -312,21 +312,43 @@ rule_sharing_hear(struct rule_sharing *sharing, const json_t *message)
 	}
 }
 
-/* Returns true if PostgreSQL has loaded the cluster's newest configuration. */
 static bool
-is_settled(const struct configuration_keeper *keeper)
+may_share(const struct configuration_keeper *keeper)
 {
 	const struct server *server = keeper->server;
 	const struct state *state = &server->local->state;
 
-	for (uint32_t i = 0; i < state->member_count; i++)
-		if (state->members[i].phase == MEMBER_WATCHED)
-			return false;
-	return state_phase(state) == REIGN_OPEN && !server->local->removed &&
+	return state_watched_members(state) == 0 &&
+	    state_phase(state) == REIGN_OPEN && !server->local->removed &&
 	    state_open_upgrade(state) == NULL && guarded_is_running(server) &&
-	    !server->configuration.awaited && keeper->error[0] == '\0' &&
+	    keeper->error[0] == '\0';
+}
+
+/* Returns true if PostgreSQL has loaded the cluster's newest configuration. */
+static bool
+is_settled(const struct configuration_keeper *keeper)
+{
+	return !keeper->server->configuration.awaited &&
 	    configuration_keeper_is_done(keeper) &&
-	    execute_is_reloaded(server->execute);
+	    execute_is_reloaded(keeper->server->execute);
+}
+
+/* None of these numbers ever goes down. */
+static uint64_t
+situation_of(const struct server *server)
+{
+	const struct state *state = &server->local->state;
+
+	return state_reign(state)->epoch + state->configuration.version +
+	    state->next_member_id + server->rule_loads;
+}
+
+bool
+rule_sharing_is_behind(const struct rule_sharing *sharing)
+{
+	return may_share(sharing->keeper) &&
+	    (sharing->busy || !is_settled(sharing->keeper) ||
+		sharing->situation != situation_of(sharing->keeper->server));
 }
 
 void
@@ -338,13 +360,12 @@ rule_sharing_turn(struct rule_sharing *sharing)
 	uint64_t situation;
 	bool is_primary;
 
-	if (sharing->busy || !is_settled(sharing->keeper) ||
+	if (sharing->busy || !may_share(sharing->keeper) ||
+	    !is_settled(sharing->keeper) ||
 	    monotime_before(local->now, sharing->retry_at))
 		return;
 	is_primary = reign->primary_id == local_self(local);
-	/* None of these numbers ever goes down. */
-	situation = reign->epoch + local->state.configuration.version +
-	    local->state.next_member_id + server->rule_loads;
+	situation = situation_of(server);
 	if (!is_primary && situation != sharing->situation &&
 	    local->state.configuration.version != 0)
 		probe_primary(sharing, reign->name);

@@ -17,6 +17,7 @@
 #include "configuration/tuning.h"
 #include "core/shorten.h"
 #include "execute/configuration_keeper.h"
+#include "execute/execute.h"
 #include "execute/rule_sharing.h"
 #include "execute/text_fetch.h"
 #include "lib/fail.h"
@@ -284,9 +285,23 @@ control_config_install(struct request *r)
 
 /* ---- config-rules ---- */
 
+static void
+await_sharing(struct request *r)
+{
+	if (!rule_sharing_is_behind(r->parts->rules) ||
+	    request_has_waited(r, RULE_SHARING_WAIT_MS))
+		request_data(r, NULL);
+}
+
 void
 control_config_rules(struct request *r)
 {
-	rule_sharing_hear(r->parts->rules, r->args);
-	request_data(r, NULL);
+	if (!config_rules_read(r->args).awaits) {
+		rule_sharing_hear(r->parts->rules, r->args);
+		request_data(r, NULL);
+		return;
+	}
+	execute_take_rules(r->server->execute);
+	request_wait(r, await_sharing);
+	local_ask_turn(r->local, TURN_CHANGE);
 }

@@ -9,6 +9,7 @@
 #include "configuration/configuration_messages.h"
 #include "core/shorten.h"
 #include "execute/drift_watch.h"
+#include "execute/rule_sharing.h"
 #include "execute/text_fetch.h"
 #include "status/status.h"
 
@@ -126,13 +127,26 @@ request_awaits_comparison(struct request *r)
 	return awaits_comparison(r, NORMAL_WAIT_MS);
 }
 
+/* An edit that the primary has not shared yet would be undone by the next one. */
+static bool
+awaits_rules(struct request *r)
+{
+	if (!request_ask(r, state_reign(&r->local->state)->name, "config-rules",
+		MESSAGE_JSON_OF(config_rules, .awaits = true, .hba = "",
+		    .ident = "")))
+		return false;
+	request_await_answers(r, "config-rules", RULE_SHARING_WAIT_MS,
+	    request_run);
+	return true;
+}
+
 bool
 request_names_differences(struct request *r)
 {
 	if (r->has_named_differences)
 		return false;
 	if (request_primary_is_healthy(r) &&
-	    awaits_comparison(r, SHORT_WAIT_MS))
+	    (awaits_rules(r) || awaits_comparison(r, SHORT_WAIT_MS)))
 		return true;
 	r->has_named_differences = true;
 	send_differences(r);
