@@ -128,6 +128,19 @@ sub on_hosts { return section(@_) =~ s/\b10\.0\.0\./10.77.0./gr }
 # displays(PAGE, TITLE) returns the code blocks of a section.
 sub displays { return code_blocks(on_hosts(@_)) }
 
+# commands(PAGE, TITLE, COUNT) returns the arguments of each failoverctl command in
+# the numbered steps of a section.  It dies unless there are COUNT, so that no test
+# overlooks a new step.
+sub commands
+{
+	my ($page, $title, $count) = @_;
+	my @commands = map { [split] } map { /`failoverctl\s([^`]+)`/g }
+	    section($page, $title) =~ /^\d+\. (.*\n(?: +\S.*\n)*)/mg;
+
+	@commands == $count or die "\"$title\" does not have $count commands\n";
+	return @commands;
+}
+
 # steps(PAGE, TITLE) returns { on, root, line, output } for each command that
 # follows a prompt such as "n1$" or "app#".  The prompt "nodes" gives a step
 # for each of n1 to n3.  Blocks that are marked "sh" or "sql" are no steps.
