@@ -45,7 +45,13 @@ subtest 'before every member has a site' => sub {
 };
 
 subtest 'three zones' => sub {
+	my $ledger = $t->FailoverdTest::ledger({ conninfos => [ $t->FailoverdTest::conninfos ] });
+
+	ok($ledger->wait_more(5, 60), 'an application writes');
 	unlike($t->type('Three zones'), qr/WARNING/, 'there is no warning');
+	ok($ledger->wait_more(5, 60), 'the application goes on');
+	$ledger->stop;
+	is_deeply([ $ledger->lost($t->primary) ], [], '... and has lost no acknowledged row');
 	like(said(qw(explain --site mars)), qr/^3: .*no member is in site "mars"/,
 	    'an unknown site');
 	like(said(qw(config set sync_site=remote durability=async)),

@@ -19,9 +19,9 @@ use constant {
 	RANGE => 1_000_000_000,	# numbers of one client
 };
 
-# start(CLUSTER, { rate, slots }, [NAME, ARGV in front]...): one client for
-# each NAME; without any, one beside the cluster.  The table has to exist, see
-# FailoverdTest::ledger().
+# start(CLUSTER, { rate, slots, conninfos }, [NAME, ARGV in front]...): one
+# client for each NAME; without any, one beside the cluster.  The table has to
+# exist, see FailoverdTest::ledger().
 sub start
 {
 	my ($class, $cluster, $option, @clients) = @_;
@@ -50,7 +50,8 @@ sub start_client
 	close $handle;
 	chown +(getpwnam $cluster->{user})[2, 3], $file if $> == 0;
 	my @argv = (@front, $self->{program}, $file, $option->{rate} // RATE,
-	    $option->{slots} // SLOTS, $first, $cluster->conninfos);
+	    $option->{slots} // SLOTS, $first,
+	    @{$option->{conninfos} // [ $cluster->conninfos ]});
 	my $pid = fork // die "could not fork: $!\n";
 	if ($pid == 0) {
 		$SIG{$_} = 'DEFAULT' for qw(TERM INT HUP PIPE);
