@@ -2,7 +2,7 @@
 # hosts with and without PostgreSQL, and on a witness. It is upgraded while a
 # client writes, first host by host and then on all hosts at once. Its removal
 # is refused, and succeeds after the commands that the refusal suggests.
-# Finally, the package is purged.
+# Finally, the package is purged, on two hosts as failover-install(7) describes.
 #
 # Group: packages
 # Needs: root hosts build-essential debhelper
@@ -16,6 +16,7 @@ use Test::More;
 
 use Host;
 use HostClient;
+use Manual;
 use Package;
 
 my ($deb, $next) = (Package::current(), Package::following());
@@ -216,23 +217,27 @@ $lan->healthy($n1);
 type_in($w1, (refused($w1, 'apt remove failoverd', qr/member w1 /))[0]);
 apt_ok($w1, 'apt remove failoverd');
 
-$client->goes_on('the client goes on');
-$client->finish;
-type_in($n2, refused($n2, 'apt remove failoverd', qr/member n2 of a cluster/));
-my ($start) = type_in($n1, refused($n1, 'apt remove failoverd',
-    qr/Detach the node first/)) =~ /To start PostgreSQL, run: (.*)/;
-
 # --- Purge ------------------------------------------------------------------
+
+my ($removal) = map { s/(?= &&$|\n\z)/ --yes/mgr } Manual::displays('failover-install.7', 'Removal');
+is(($n1->root($removal =~ s/NODE/n1/r))[0], 3, "the manual's recipe stops on the primary");
+$client->goes_on('... and the client goes on');
 
 my $wal = '/var/lib/failoverd/divergent/1/000000010000000000000003';
 $n2->postgres_ok("mkdir -p \$(dirname $wal); echo commit >$wal");
-like(apt_ok($n2, 'apt purge failoverd'), qr{kept: /var/lib/failoverd/divergent},
+like(type_in($n2, $removal =~ s/NODE/n2/r), qr{kept: /var/lib/failoverd/divergent},
     'purge says what it keeps');
+$client->goes_on('the client goes on');
+$client->finish;
+is(join(';', refused($n1, 'apt remove failoverd', qr/Detach the node first/)),
+    'failoverctl detach', '... and names the command');
+my ($start) = type_in($n1, $removal =~ s/.*\n//r) =~ /To start PostgreSQL, run: (.*)/;
+
 # Root has linked a state directory to a place that postgres has redirected.
 $w1->root_ok('mkdir /srv/root; touch /srv/root/lock
     ln -s /var/lib/postgresql/it /var/lib/failoverd-it');
 $w1->postgres_ok('ln -s /srv/root it');
-apt_ok($_, 'apt purge failoverd') for $n1, $n3, $w1;
+apt_ok($_, 'apt purge failoverd') for $n3, $w1;
 is(($w1->root('rm /srv/root/lock /var/lib/failoverd-it'))[0], 0,
     'a purge deletes no file of root through a link');
 is(($n3->root("rm $hr /run/failoverd-hr/in-use && rmdir /etc/failoverd \\
