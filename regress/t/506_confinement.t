@@ -13,6 +13,7 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use Host;
+use HostWriter;
 use Manual;
 
 my $lan = Host::lan(main => 0, apt => 1, installed => 1);
@@ -53,10 +54,16 @@ sub server_runs
 	return $host->postgres_ok('cat said');
 }
 
-# --- The scores -------------------------------------------------------------
+# --- The recipe, on a running standby, and the scores -------------------------
 
+$lan->cluster($n1, $n2);
+$n1->postgres_ok(q{failoverctl hba add 'host postgres app samenet trust' --yes});
+my $writer = HostWriter->start($lan, $n1, $n1, $n2);
+$writer->goes_on('at first');
 my ($commands) = Manual::displays('failover-install.7', 'Confinement');
 $n2->root_ok($commands =~ s{/usr/share}{/usr/local/share}r);
+$n2->root_ok('systemctl restart failoverd');
+$lan->healthy($n1);
 
 my %most = ($gateway => 2.1, 'failoverd-ip@10.77.0.100' => 2, 'failoverd-host' => 2.7,
     'failoverd-host@hr' => 2.7, 'failover-gateway-host@sales' => 3.5, failoverd => 4.5);
@@ -73,7 +80,6 @@ for my $unit (sort keys %most) {
 
 $_->root_ok(q{echo 'postgres ALL=NOPASSWD: ALL' >/etc/sudoers.d/postgres
     install -d -o postgres /home/space /usr/local/space}) for $n1, $n2;
-$lan->cluster($n1, $n2);
 is(server_runs($n1, 'sudo mount -t tmpfs none /mnt && sudo ip link set lo up'), '',
     'what the agent starts can use sudo');
 ok(!fails($n1, 'mountpoint /mnt'), '... and its mounts are those of the host');
@@ -96,6 +102,8 @@ for my $host ($n1, $n2) {
 	is($host->sql('SELECT pg_postmaster_start_time()'), $started,
 	    '... and outlives the agent');
 }
+$writer->goes_on('with a confined standby');
+$writer->finish($n1);
 
 # --- The virtual IP -----------------------------------------------------------
 
