@@ -15,6 +15,7 @@ use Test::More;
 
 use BackupTest;
 use ConfigTest qw(spew);
+use Manual;
 
 my $t = BackupTest->new(nodes => 1)->up;
 my $other = BackupTest->new(nodes => 1)->up;
@@ -120,13 +121,23 @@ subtest 'a staging copy' => sub {
 	$copy->psql('ALTER DATABASE "closed one" ALLOW_CONNECTIONS true');
 	is(writes($copy, 'closed one'), '', '... and writes nothing once it is opened');
 
-	in($copy, 'postgres', $_) for $said =~
-	    /In database "postgres", [^:]*: (ALTER .*?;|SELECT .*?\\gexec)/g;
-	is(writes($copy), 'dblink,table', 'the printed statements turn both on');
+	in($copy, 'closed one', $_) for $said =~
+	    /In database "closed one", [^:]*: (ALTER .*?;|SELECT .*?\\gexec)/g;
+	is(writes($copy, 'closed one'), 'dblink,table', 'the printed statements turn both on');
+
+	my (undef, $block) = Manual::displays('failover-backup.7', 'A staging copy');
+	$t->sql('n9', 'CREATE TABLE ledger (n bigint)');
+	my $ledger = Ledger->start($t, { conninfos => [ grep { m{/n9/} } $t->conninfos ] });
+	ok($ledger->wait_more(5, 60), 'an application writes to the copy');
+	unlike(in($copy, 'postgres', $block), qr/ERROR/, "the manual's statements succeed");
+	is(writes($copy), 'dblink,table', '... and turn both on');
 	my ($setting) = $said =~ /failoverctl config set (max_worker_processes=11)/;
 	like($copy->said(qw(config set), $setting // 'none'), qr/^exit 0/, 'the printed setting');
 	like($copy->said(qw(restart n9 --yes)), qr/^exit 0/, '... and a restart');
 	ok(runs_jobs($copy), '... start the jobs');
+	ok($ledger->wait_more(5, 60), 'the application goes on');
+	$ledger->stop;
+	is_deeply([ $ledger->lost('n9') ], [], '... and has lost no acknowledged row');
 	$copy->kill9('host');
 };
 
