@@ -1,5 +1,6 @@
 # 656: under load, every node is replaced by one at another address, and the CA is
-# rotated.  Nothing changes on the application's host, whose clients verify.
+# rotated.  Nothing changes on the application's host, whose clients verify.  Then
+# a gateway's file is stolen, and failover-security(7) is followed.
 #
 # Group: gateway
 # Needs: root haproxy pgbouncer
@@ -13,6 +14,7 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use GatewayTest;
+use Manual;
 
 my $t = GatewayTest->new(nodes => 6, settings => { pause_wait => '5min' });
 $t->{nodes} = 3;
@@ -55,12 +57,53 @@ is($t->failures_in(sub {
 reaches_new_nodes('untouched');
 
 $t->end('busy');
-my $commits = $t->visits;
-cmp_ok($t->query('SELECT sum(n) FROM visits'), '>=', $commits, 'no commit is lost');
 for my $name (qw(app plain)) {
 	$t->stop_gateway($name);
 	$t->start_gateway($name);
 }
 reaches_new_nodes('after a restart with the first file');
+
+# --- After a gateway's file was stolen ------------------------------------------
+
+my ($rotate, $revoke) = Manual::commands('failover-gateway.8', 'Secrets', 2);
+my ($new_ca) = Manual::commands('failover-security.7', "After a gateway's file was stolen", 1);
+my $stolen = $t->gateway_file('--pool');
+
+$t->start_gateway('copy', $stolen, "listen = 7000;\n");
+ok($t->leads_to('primary', "$verify port=7000"), 'a copy of the file works');
+$t->stop_gateway('copy');
+$t->start_busy_client($verify);
+is($t->failures_in(sub {
+	$t->order(@$rotate);
+	$t->reload('app', $t->gateway_file('--pool'));
+	$t->reload('plain', $t->gateway_file, "listen = 6000;\n");
+	$t->lists('app plain') or die "a gateway has the old secret\n";
+	$t->order(@$revoke);
+}), 0, 'new secrets fail no request');
+like($t->refusal('another', $stolen, "listen = 7000;\n"), qr/^3 .*secret/s,
+    'the stolen file is refused');
+
+$t->scram_sql(q{ALTER ROLE app PASSWORD 'new'});
+ok($t->gets(qr/^1$/, 'SELECT 1', "$verify password=new"), 'a new password works');
+$t->end('busy');
+$t->start_busy_client("$verify password=new");
+ok($t->commits_go_on, '... also for the application');
+
+$t->order(@$new_ca, '--yes');
+rename $t->scratch('ca.crt'), $t->scratch('old.crt') or die "ca.crt: $!\n";
+$t->put($t->scratch('ca.crt'), $t->order('server-ca'));
+for my $port (5432 .. 5434, 6000) {
+	my $login = "$verify port=$port password=new";
+
+	ok($t->gets(qr/^1$/, 'SELECT 1', $login), "port $port verifies with the new CA");
+	ok($t->gets(qr/verify failed/, 'SELECT 1', $login =~ s/ca\.crt/old.crt/r),
+	    '... and not with the old one');
+	like($t->query('SELECT 1', "$verify port=$port"), qr/authentication failed/,
+	    '... and refuses the old password');
+}
+ok($t->commits_go_on, 'the application goes on');
+$t->end('busy');
+my $commits = $t->visits;
+cmp_ok($t->query('SELECT sum(n) FROM visits', 'password=new'), '>=', $commits, 'no commit is lost');
 
 done_testing;
