@@ -14,6 +14,7 @@ use lib "$FindBin::Bin/lib";
 use Test::More;
 
 use Host;
+use HostWriter;
 use Manual;
 use StopPoint;
 
@@ -70,6 +71,7 @@ printf '%s\n' 'archive_mode = on' "listen_addresses = '*'" \
 echo 'work_mem = 7MB' >conf.d/mine.conf
 echo clerk >staff
 echo 'host shop @staff samenet trust' >>pg_hba.conf
+echo 'host postgres app samenet trust' >>pg_hba.conf
 systemctl restart postgresql
 END
 $n1->postgres_ok('createdb shop && createuser clerk && pgbackrest --stanza=main '
@@ -166,7 +168,8 @@ subtest 'a tablespace that is newer than the backup' => sub {
 # --- All data nodes are lost ------------------------------------------------
 
 my @steps = Manual::steps($page, 'All data nodes are lost');
-my (%word, $earlier, $last);
+my $writer = HostWriter->start($lan, $lan->host('app', postgresql => 0), $n1, $n2);
+my (%word, $earlier, $last, $archived);
 
 # Runs the commands of the manual page up to the first that matches the
 # pattern, and returns the output of that command.
@@ -206,6 +209,7 @@ END
 	$lan->wait_until(sub { time > $ended }, 10, 'the second after the backup');
 	$earlier = now($n1);
 	shop($n1, "UPDATE hot SET word = 'last'");
+	$archived = $writer->goes_on('before the loss');
 	my $wal = $n1->sql('SELECT pg_walfile_name(pg_switch_wal())');
 	$lan->wait_until(sub { $w1->root_ok("find /srv/backups -name '$wal-*zst'") },
 	    60, 'the last WAL file') or die "$wal is not archived\n";
@@ -264,6 +268,8 @@ subtest 'the database is restored' => sub {
 	is(shop($n1, "SELECT word, current_setting('work_mem'), "
 	    . "current_setting('temp_buffers'), current_setting('config_file') ~ "
 	    . "'^/etc' FROM hot"), 'last|7MB|9MB|t', 'data and configuration are back');
+	$writer->goes_on('on the restored node');
+	$writer->keeps_until($n1, $archived, 'every archived row is back');
 };
 
 subtest 'a whole cluster, with backups on the same witness' => sub {
@@ -271,6 +277,9 @@ subtest 'a whole cluster, with backups on the same witness' => sub {
 	    'the schedule and retention that were set after the last backup');
 	is(scalar @{$lan->healthy($n1)->{nodes}}, 3, 'three healthy members');
 	type_through(qr/status/);
+	$writer->goes_on('in the whole cluster');
+	# The setup of backups has restarted the primary, by a switchover.
+	$writer->finish(primary(), 1);
 	is($n2->postgres_ok('grep -c an_app /etc/postgresql/*/main/pg_hba.conf'),
 	    "800\n", 'the standby has all rules');
 	my ($copy) = said($n1, "failoverctl restore --to '$earlier'") =~ /psql '(.+?)'/;

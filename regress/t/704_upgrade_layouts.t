@@ -12,6 +12,7 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
 
+use HostWriter;
 use Manual;
 use UpgradeHosts qw(said succeeds version_of);
 use UpgradeTest qw(step);
@@ -32,7 +33,6 @@ $n2->root_ok("install -d -o postgres /var/lib/postgresql/$old /var/lib/postgresq
 UpgradeHosts::create_cluster($n1, $old, '-o wal_level=logical -- --waldir=/srv/wal');
 $n1->root_ok("echo 'host postgres app samenet trust' >>/etc/postgresql/$old/main/pg_hba.conf");
 $n1->sql("$UpgradeTest::fill_sql
-    CREATE ROLE app LOGIN;
     CREATE TABLESPACE fast LOCATION '/srv/fast';
     CREATE TABLE fast TABLESPACE fast AS SELECT generate_series(1, 50000) AS id;
     CREATE DATABASE \"on fast\" TABLESPACE fast;
@@ -58,6 +58,8 @@ $lan->wait_until(sub {
 	return $status->{health} eq 'healthy' &&
 	    join(' ', map { $_->{sync} // '-' } @{$status->{nodes}}) eq '- sync async';
 }, 60, 'commits to wait for the other site') or die "the cluster is not ready\n";
+my $writer = HostWriter->start($lan, $n3, @hosts);
+my $before_upgrade;
 
 step('too little room, and a cluster that is in use at the new path', sub {
 	$n2->root_ok("mount -o remount,size=400m /var/lib/postgresql/$old/main");
@@ -75,6 +77,7 @@ step('too little room, and a cluster that is in use at the new path', sub {
 });
 
 step('the upgrade', sub {
+	$before_upgrade = $writer->goes_on('on the old version');
 	my $said = succeeds($n1, "failoverctl upgrade --to $new --yes");
 
 	like($said, qr/n3 stays on $old/, 'the standby that commits wait for is not kept');
@@ -104,7 +107,11 @@ step('the upgrade', sub {
 });
 
 step('the rollback, as the manual has it', sub {
+	$writer->goes_on('on the new version');
+	is_deeply([ $writer->lost($n1) ], [], 'the upgrade has lost no acknowledged row');
 	succeeds($n1, $_->{line}) for Manual::steps('failover-upgrade.7', 'Roll back');
+	$writer->goes_on('after the rollback');
+	$writer->keeps_until($n3, $before_upgrade, 'the rows from before the upgrade are kept');
 	succeeds($n1, 'failoverctl upgrade --finish --yes');
 	for my $host (@hosts) {
 		ok($lan->wait_until(sub { version_of($host) == $old }, 120, 'the old version'),
@@ -113,6 +120,7 @@ step('the rollback, as the manual has it', sub {
 		is(versions_in($host), "PG_$old ", '... and its tablespace has only that version');
 	}
 	is(at_address('SELECT inet_server_port()'), '0: 5432 ', 'the virtual IP is there');
+	$writer->finish($n3, 1);
 });
 
 done_testing();

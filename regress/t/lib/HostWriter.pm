@@ -85,6 +85,17 @@ sub forget
 	$self->{forgotten} = { map { $_ => 1 } $self->lost($primary) };
 }
 
+# Tests that the primary has every row up to a mark of goes_on(), and forgets the
+# later ones that it lacks.  This is for recipes that give up the last commits.
+sub keeps_until
+{
+	my ($self, $primary, $mark, $what) = @_;
+	my @kept = ($self->rows)[0 .. $mark];
+
+	$self->forget($primary);
+	is_deeply([ grep { $self->{forgotten}{$_} } map { $_->[0] } @kept ], [], $what);
+}
+
 sub lost
 {
 	my ($self, $primary) = @_;
