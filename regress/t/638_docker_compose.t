@@ -72,6 +72,20 @@ is(sql('SELECT max(id), min(id) FROM orders'), '2|1',
 type('docker compose up -d');
 type('docker compose exec db1 failoverctl wait');
 
+sub acknowledged { return Host::slurp("$dir/ledger") =~ /^(\d+) ok /mg }
+
+sub commits_go_on
+{
+	my $before = () = acknowledged();
+
+	return await(sub { (() = acknowledged()) > $before + 5 }, 'commits');
+}
+
+sql('CREATE TABLE ledger (n bigint)');
+my $writer = Host::start("$dir/ledger.log", "$ENV{FAILOVERD_BUILD}/obj/regress/t/ledger_client",
+    "$dir/ledger", 20, 2, 1, $psql[-1]);
+commits_go_on();
+
 # No new image is built, so the containers must be replaced by force.
 type((Manual::displays('failover-deploy.7', 'Rolling out a new image'))[0] =~
     s/^docker compose (?:build|run) .*\n//mgr =~ s/--no-deps \K(?=\$node)/--force-recreate /r);
@@ -102,6 +116,10 @@ my $started = podman_ok(@started);
 	is(podman_ok(@started), $started, '... and no node was restarted');
 }
 type('docker compose up -d --no-deps db');
+commits_go_on();
+Host::stop($writer);
+my %there = map { $_ => 1 } split /\n/, sql('SELECT n FROM ledger');
+is_deeply([ grep { !$there{$_} } acknowledged() ], [], 'no acknowledged row is lost in all this');
 
 my $file = sql('SELECT pg_walfile_name(pg_switch_wal())');
 await(sub { sql('SELECT last_archived_wal FROM pg_stat_archiver') ge $file },
