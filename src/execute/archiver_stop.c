@@ -83,7 +83,9 @@ fills_wal_file(struct execute *ex)
 
 	if (monotime_is_never(part->stop.filling_since))
 		part->stop.filling_since = ex->local->now;
-	if (is_checkpointed && !part->stop.is_topped_up) {
+	/* Only a file that was filled shows how much clients have written since. */
+	if (is_checkpointed && part->stop.fills > 0 &&
+	    !part->stop.is_topped_up) {
 		part->stop.is_topped_up = true;
 		part->stop.is_filled = false;
 		part->stop.fills = 0;
@@ -166,7 +168,7 @@ archiver_delays_stop(struct execute *ex)
 		part->stop.file[0] = '\0';
 		/* A node that leaves has no time for this. */
 		part->stop.is_filled = part->stop.is_over || ex->local->leaving;
-		part->stop.is_topped_up = part->stop.is_filled;
+		part->stop.is_topped_up = false;
 		part->stop.fills = 0;
 		part->stop.filling_since = monotime_never();
 	}
