@@ -165,6 +165,8 @@ subtest 'a slot that nobody reads, beside one that is read' => sub {
 	$t->wait_until(sub { $t->sql('CHECKPOINT', $read);
 	    $t->agreed->{health} eq 'healthy' }, 60, 'the copies') or die "stopped\n";
 	$t->wait_copied;
+	is(!!($t->command('events') =~ s/\s+/ /gr =~ /turns hot_standby_feedback off.*"cdc"/),
+	    $t->sql('SHOW server_version_num') < 170000, 'an event names a pause of the feedback');
 	my $old = $t->fail_primary('host');
 	is($t->sql($count), 2, 'a failover keeps both');
 	is_deeply(unread(), [7], '... with the unread change');

@@ -285,9 +285,9 @@ pauses_feedback(struct logical_round *round, const struct local_facts *facts,
 		    !slot_copy_is_overtaken(feedback->catalog_xmin,
 			&original->position, &copy->position))
 			continue;
-		log_info("slots",
-		    "turning hot_standby_feedback off for a moment, because it "
-		    "has passed the catalog_xmin of slot \"%s\"",
+		shorten_format(round->event, sizeof(round->event),
+		    "turns hot_standby_feedback off for a moment, which may "
+		    "cancel queries there, in order to keep slot \"%s\"",
 		    copy->name);
 		original->progress.has_paused_feedback = true;
 		round->pause_end_ms = feedback->seen_ms + PAUSE_MS;
