@@ -109,7 +109,7 @@ int	probe_sql_reset_setting(const char *name, char *sql, size_t size,
  */
 #define PROBE_SQL_HBA_ERROR						\
 	"CASE WHEN error ~ '^(invalid (authentication method|CIDR|IP)|"	\
-	"authentication (method|option) \"|could not open)[^=]*$'"	\
+	"authentication (method|option) \")[^=]*$'"			\
 	" THEN error ELSE pg_catalog.regexp_replace(error,"		\
 	" ':? ?\".*|: .*', ' [secret]') END"
 #define PROBE_SQL_HBA_ERRORS						\

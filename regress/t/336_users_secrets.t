@@ -83,6 +83,7 @@ my $rules = slurp($hba);
 my $ldap = 'host x all 127.0.0.1/32 ldap ldapserver=127.0.0.1 ldapbasedn=dc';
 for ([ "$ldap ldapbindpasswd= Hush20", qr/not in name=value format \[secret\]/ ],
     [ "$ldap\nldapbindpasswd=Hush21", qr/invalid connection type \[secret\]/ ],
+    [ "$ldap ldapbindpasswd= \@Hush22", qr/could not open [\w ]*file \[secret\]/ ],
     [ 'host x all 127.0.0.1/32 scram', qr/invalid authentication method "scram"/ ]) {
 	spew($hba, "$rules$_->[0]\n");
 	warns($_->[1], "check has $_->[1]");
