@@ -69,7 +69,7 @@ MUTANTS		= $(addprefix obj/mutants/,sim raft_test gate_test \
 		  handover_test handover_steps_test wal_memory_test losses_test \
 		  decide_backup_test archive_push_test replication_tls_test \
 		  site_wait_test decide_site_test sections_test page_record_test \
-		  tablespace_disks_test wal_reader_test \
+		  tablespace_disks_test file_record_test wal_reader_test \
 		  directory_walk_test own_files_test saving_test $(BACKUP_TESTS))
 FUZZ_FLAGS	= -O1 -g1 -fno-omit-frame-pointer -fsanitize=address,undefined \
 		  -fno-sanitize-recover=all
@@ -226,8 +226,11 @@ obj/mutants/page_record_test: obj/mutants/regress/unit/page_record_test.o \
 	$(link) $(ALL_LIBS)
 obj/mutants/tablespace_disks_test: \
 		obj/mutants/regress/unit/tablespace_disks_test.o \
-		obj/mutants/src/postgres/data/data_doubt.o \
 		obj/mutants/src/postgres/data/tablespace_disks.o $(ARCHIVES)
+	$(call say,LD)
+	$(link) $(ALL_LIBS)
+obj/mutants/file_record_test: obj/mutants/regress/unit/file_record_test.o \
+		obj/mutants/src/core/health/doubt.o $(ARCHIVES)
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
 obj/mutants/wal_reader_test: obj/mutants/regress/unit/wal_reader_test.o \

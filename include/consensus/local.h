@@ -59,6 +59,8 @@ struct wal_link {
 	struct wal_tail tail; /* the peer's last WAL record */
 	/* the peer has sent its last WAL record */
 	bool tail_known;
+	/* Another program has run on the peer's files, and may have written it. */
+	bool is_no_evidence;
 	/* the peer was told not to follow this node */
 	bool rejected;
 	bool compare_due;

@@ -51,8 +51,10 @@ bool damage_note(struct damage *damage, const struct damage_check *look,
 void damage_fill_report(const struct damage *damage,
     struct report_health *health);
 
-/* Returns true if files are certainly missing on the reporting node. */
+/* Returns true if the reporting node certainly lacks files, or is in doubt. */
 bool damage_is_reported(const struct report *report);
+/* Says in a few words what is wrong with such a node. */
+const char *damage_in_short(const struct report *report);
 
 /*
  * Returns true if PostgreSQL must stay stopped because of damage.  Recovery

@@ -26,6 +26,7 @@
 /* What is known of the end of a PostgreSQL that is to be started. */
 struct gate_end {
 	bool closed;		/* the gate stood closed */
+	bool doubted;		/* see doubt.h */
 	bool went_back;		/* the data directory is older than it was */
 	bool waited;		/* the list that it ran with was not empty */
 	bool clean;		/* it holds nothing that crashed with a

@@ -520,6 +520,20 @@ struct report_tls {
 	uint32_t hour;		/* Unix time that its certificate fits, or 0 */
 };
 
+enum doubt_kind {
+	DOUBT_NONE,
+	DOUBT_TOUCHED,		/* as by chown -R or cp -a, which do no harm */
+	DOUBT_CHANGED,
+	DOUBT_RUN		/* Another program has written pg_control. */
+};
+
+/* Somebody has changed the files of the stopped server; see doubt.h. */
+struct report_doubt {
+	uint8_t kind;		/* enum doubt_kind */
+	uint32_t id;		/* tells this change from any other */
+	lsn_t last_commit;	/* by that other program; 0 = it made none */
+};
+
 enum turn_wish_kind {
 	WISH_NONE,
 	WISH_WINDOW,		/* a turn in the maintenance window */
@@ -582,7 +596,8 @@ struct report_window {
 	X(30, integrity)						\
 	X(32, window)							\
 	X(33, sorting)							\
-	X(34, tls)
+	X(34, tls)							\
+	X(35, doubt)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

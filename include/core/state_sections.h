@@ -32,6 +32,7 @@ enum section_tag {
 	SECTION_WINDOW,		/* see window_rule.h */
 	SECTION_CLONE_SOURCES,	/* see clone_options.h */
 	SECTION_OFFERED_TLS,	/* see offered_tls.h */
+	SECTION_DOUBTS,		/* see doubt.h */
 	SECTION_COUNT
 };
 

@@ -34,6 +34,7 @@
 	X(STEP_CONFIGURE, "set the upstream and reload")		\
 	X(STEP_FOLLOW, "stream")					\
 	X(STEP_FIND_LATE_COMMITS, "look for commits that the primary lacks") \
+	X(STEP_CHECK_WAL, "have the primary look for the last WAL record") \
 	X(STEP_RENEW, "wait for permission to rewind")			\
 	X(STEP_REWIND, "rewind")					\
 	X(STEP_JUDGE_REWIND, "check what the interrupted rewind changed") \
@@ -107,6 +108,7 @@ struct step_facts {
 				 * what it has changed */
 	bool rewind_unfinished;	/* it has begun to write, or is hopeless */
 	bool late_unsearched;	/* it may have late commits; see late_commits.h */
+	bool doubted;		/* its files were changed; see doubt.h */
 	bool relapsed;		/* PostgreSQL ends again and again, for what is
 				 * in its data, and is to rest */
 	bool reclone_wanted;	/* the order asks for a copy that is not made */

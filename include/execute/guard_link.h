@@ -25,6 +25,7 @@ struct guard_options {
 	struct guard_page_agent agent;	/* armed, margin, epoch, deadline */
 	bool watch_standby_signal;	/* to be started as a standby */
 	const char *watchdog;		/* device; NULL or "" = none */
+	const char *alive_file;		/* see file_record.h; NULL = none */
 	const char *const *postgres_argv; /* absolute program first, NULL last */
 };
 

@@ -17,8 +17,8 @@
 #include "execute/origin_table.h"
 #include "execute/wal_check.h"
 #include "lib/background.h"
-#include "postgres/data_doubt.h"
 #include "postgres/disks.h"
+#include "postgres/file_record.h"
 #include "postgres/postgres.h"
 #include "postgres/probe.h"
 
@@ -140,14 +140,16 @@ struct server {
 	struct guard_page_guard status; /* the guard's last status */
 	/* this postmaster has answered a probe */
 	bool was_answering;
-	bool control_known;    /* the cached pg_control is up to date */
-	enum data_doubt doubt; /* found when pg_control was last read */
-	char doubt_reason[ERRMSG_MAX];
+	bool control_known; /* the cached pg_control is up to date */
+	/* This is found when pg_control is read, and before a start. */
+	struct file_verdict files;
+	bool has_examined; /* the files, since the server has ended */
 	/* number of times control was invalidated */
 	uint32_t control_changes;
 	/* error from reading pg_control, or "" */
 	char control_error[ERRMSG_MAX];
 	monotime_t control_read; /* last attempt to read pg_control */
+	int64_t control_read_ms; /* how long that took */
 	struct postgres_control control;
 	/* PostgreSQL was started or promoted read-write */
 	bool armed;
@@ -165,6 +167,7 @@ struct server {
 	monotime_t ended_at;
 	bool ended_hung;    /* PostgreSQL was killed as hung */
 	monotime_t gone_at; /* when no process was left */
+	bool had_answered;  /* before that */
 	/* when the current fast shutdown started */
 	monotime_t stopping;
 	/* when the shutdown checkpoint was seen */
@@ -221,7 +224,7 @@ pid_t server_postmaster(const struct server *server);
 void server_look(struct server *server);
 /* The probe_done_fn that handles a new probe result.  arg is the server. */
 void server_looked(void *arg);
-/* Logs what was ended so that clients can write, and has it recorded as an event. */
+/* Logs what was ended or overridden, and has it recorded as an event. */
 void server_note_cut_short(struct server *server, const char *text);
 
 /* ---- guard_watch.c ---- */
@@ -249,6 +252,11 @@ bool guarded_is_running(const struct server *server);
 void guarded_recall_kill_time(struct server *server);
 /* Reads a stopped server's pg_control in a worker, then wakes the main loop. */
 void guarded_read_control(struct server *server);
+/* Returns true if a server that had answered has ended within JUST_ENDED_MS. */
+bool guarded_has_just_ended(const struct server *server);
+/* Takes over what a worker has found out about the stopped server's files. */
+void guarded_take_verdict(struct server *server,
+    const struct file_verdict *verdict);
 /*
  * Invalidates the cached pg_control.  Must be called whenever anything other
  * than PostgreSQL has changed the data directory.

@@ -15,7 +15,7 @@
 
 #include "core/unmanaged_postgres.h"
 #include "lib/task.h"
-#include "postgres/postgres.h"
+#include "postgres/file_record.h"
 #include "postgres/postgres_replay_end.h"
 #include "postgres/probe_sql.h"
 
@@ -112,6 +112,7 @@ struct verifier_work {
  */
 struct stray_work {
 	struct work work;
+	bool is_restart; /* It has begun on the files that the agent left. */
 	/* Results of TASK_FIND_STRAY. */
 	/* The task sets only at_work and the members after it. */
 	struct stray_facts facts;
@@ -137,9 +138,10 @@ struct markers_look {
 	struct work_look look;
 	/* Results of the task. */
 	bool clone, rewind, adopt;
-	bool clone_half;   /* the clone is incomplete */
-	uint32_t cloned;   /* incarnation of the completed clone */
-	uint32_t restored; /* timeline of the last restored copy */
+	bool clone_half;	     /* the clone is incomplete */
+	uint32_t cloned;	     /* incarnation of the completed clone */
+	uint32_t restored;	     /* timeline of the last restored copy */
+	struct file_verdict started; /* the doubt of the server's last start */
 };
 
 /*

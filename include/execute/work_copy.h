@@ -91,6 +91,8 @@ struct rewind_work {
 	char password[WORK_PASSWORD_MAX];
 	char restore_command[SETTING_LINE_MAX + 1];
 	bool again; /* the diverged WAL was already saved */
+	bool has_just_ended;
+	struct file_verdict verdict; /* The task brings it up to date. */
 	struct postgres_divergence divergence;
 	struct unarchived_keep keep;
 	/* Results of the task.  If any is set, no marker was written. */

@@ -11,6 +11,7 @@
 #include "execute/origin_table.h"
 #include "execute/work.h"
 #include "guard/guard.h"
+#include "postgres/file_record.h"
 #include "postgres/logical_slots.h"
 
 #define SYNC_TEXT_MAX	  1024
@@ -107,15 +108,18 @@ struct start_work {
 	struct configuration_id configuration; /* installed before the start */
 	/* the previous server ended because it was asked to */
 	bool was_stopped;
+	bool has_just_ended;
 	bool drops_slots; /* for logical_remove_all() */
 	/* for logical_fetch(); the epoch is 0 unless it follows a primary */
 	uint64_t slots_epoch;
 	char slots_source[POSTGRES_CONNINFO_MAX];
 	/* Arguments that the task also updates. */
 	bool portless;
+	struct file_verdict verdict;
 	/* log file offset at the server's start */
 	int64_t log_from;
 	/* Results of the task. */
+	bool is_refused; /* The verdict is news, and nothing was changed. */
 	/* the data caused the crashes; nothing was started */
 	bool blamed;
 	char words[TEXT_MAX_LEN + 1]; /* PostgreSQL's last log message */

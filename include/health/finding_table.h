@@ -164,6 +164,8 @@ enum finding_judge {
 	X(restart_gate, CRITICAL, "explain", \
 	    "clients are refused after a crash") \
 	X(data_damaged, CRITICAL, "", "data files are missing or unreadable") \
+	X(files_changed, CRITICAL, "", \
+	    "a stopped server's files were changed") \
 	X(read_only, CRITICAL, "", "default_transaction_read_only is on") \
 	X(connections_full, CRITICAL, "", "all connections are in use") \
 	X(database_setting, DEGRADED, "", \

@@ -72,6 +72,7 @@ enum task_kind {
 	TASK_MAKE_VERIFIER,
 	TASK_FIND_STRAY,
 	TASK_KILL_STRAY,
+	TASK_ACCEPT_FILES,
 	/*
 	 * Short tasks, mostly checks of the local state, that orders depend on.
 	 */

@@ -108,7 +108,9 @@ struct wal_message {
 	struct position flush;	/* of a running primary; else 0 */
 	uint64_t number;	/* of a question, repeated in its answer */
 	struct wal_tail tail;	/* WAL_TAIL, repeated in WAL_VERDICT */
-	uint8_t match;		/* WAL_VERDICT: enum wal_match */
+	uint8_t match;		/* WAL_VERDICT: enum wal_match.  WAL_TAIL: not
+				 * 0 if the record is no evidence against the
+				 * primary */
 };
 
 void	wire_put_hello(struct buf *buf, const struct peer_hello *hello);

@@ -152,10 +152,6 @@ int	postgres_read_control(const struct postgres *pg,
 void	postgres_read_crash_end(const struct postgres *pg,
 	    struct postgres_control *control);
 
-/* Returns true if no server has run since pg_resetwal.  [worker] */
-bool	postgres_wal_was_reset(const struct postgres *pg,
-	    const struct postgres_control *control);
-
 /*
  * initdb with checksums, SCRAM, UTF-8, -U superuser.  options is NULL, or a list
  * that overrides those and ends with NULL.  [worker]
@@ -598,6 +594,7 @@ struct postgres_copy {
 	const char *slot;		/* "" = a temporary one */
 	bool archived;			/* what that loses comes from an archive */
 	bool accepts_corrupt;		/* pages are not verified */
+	bool compares;			/* A rewind trusts no file of this node. */
 	/* for a clone_command; the others go by the places */
 	char wal_dir[CONF_PATH_MAX];	/* "" = in the data directory */
 	char tablespaces[JOB_ARGS_MAX + 1];	/* { OLD: NEW } as JSON, or "" */

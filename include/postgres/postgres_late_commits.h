@@ -14,5 +14,11 @@
  */
 int postgres_find_late_commits(const struct postgres *pg,
     const struct late_search *search, struct late_found *found, char *errmsg);
+/*
+ * Returns the end of the last commit that is later than a Unix time, or 0.  Only
+ * the segments that were written after that time are read.  [worker]
+ */
+lsn_t postgres_find_last_commit(const struct postgres *pg,
+    const struct postgres_control *control, int64_t after_us);
 
 #endif

@@ -19,6 +19,8 @@
 int tablespace_disks_watch(const struct postgres *pg,
     const struct data_catalog *catalog, char *errmsg);
 
+/* Returns false if pg_tblspc/OID, with which path begins, has no lasting files. */
+bool tablespace_disks_is_needed(const struct postgres *pg, const char *path);
 /* Returns 0, or -1 with the reason why the server must not run. */
 int tablespace_disks_check(const struct postgres *pg, char *errmsg);
 

@@ -37,6 +37,7 @@ struct model_child {
 	const struct node *source;
 	/* identifies the run of the source's PostgreSQL */
 	uint64_t source_life;
+	bool compares; /* It trusts none of this node's files. */
 };
 
 /* The state of a simulated host that is not in struct node. */
@@ -83,6 +84,9 @@ int model_task(struct node *node, struct task *task);
 void model_write_files(struct node *node, const struct files *files);
 /* Returns 0, or -1 with errmsg if PostgreSQL is running on the node. */
 int model_check_stopped(const struct node *node, char *errmsg);
+/* These two stand for file_record.h. */
+struct file_verdict model_examine(const struct node *node);
+void model_forget_files(struct node *node);
 /* Returns true at random, permille times in a thousand, to inject a failure. */
 bool model_slips(uint32_t permille);
 

@@ -45,6 +45,8 @@ place_stage(struct node *node)
 {
 	node->pgdisk = node->stage;
 	node->stage.exists = false;
+	node->is_outdated &= !model_host(node)->child.compares;
+	model_forget_files(node);
 	node->rewound_at = sim.now;
 	model_archive_replaced(node);
 }
@@ -89,6 +91,8 @@ prepare_clone(struct node *node, struct clone_work *clone, char *errmsg)
 		check_overwritten(node);
 	node->clone_marker = true;
 	node->rewind_marker = model_host(node)->clone_whole = false;
+	node->is_outdated = false;
+	model_forget_files(node);
 	pg_no_data(disk);
 	disk->exists = disk->broken = true;
 	node->rewound_at = sim.now;
@@ -138,6 +142,7 @@ prepare_rewind(struct node *node, struct rewind_work *rewind, char *errmsg)
 	rewind->early = source->pgdisk.timeline != rewind->timeline;
 	if (rewind->early)
 		return 0;
+	rewind->verdict = model_examine(node);
 	check_site_discards(node);
 	model_archive_keep(node, &rewind->keep);
 	node->rewind_marker = true;
@@ -374,6 +379,8 @@ model_spawn(struct node *node, const struct spawn *spawn, char *errmsg)
 	}
 	host->child.number = ++host->numbers;
 	host->child.spawn = *spawn;
+	host->child.compares = spawn->kind != SPAWN_REWIND ||
+	    spawn->copy->compares;
 	host->child.source = node_seen_by(node, spawn->source_id);
 	plan(node, sim_delay(2 * MS, 50 * MS),
 	    spawn->kind == SPAWN_VERIFY ? verified : connected);

@@ -348,12 +348,8 @@ model_server_task(struct node *node, struct task *task)
 			return fail(task->errmsg, "pg_control is unreadable");
 		read_control(&node->pgdisk,
 		    &((struct control_work *)task)->control);
-		if (node->wal_was_reset)
-			((struct control_work *)task)->doubt = DOUBT_RESET;
-		if (node->lacks_disk) {
-			((struct control_work *)task)->doubt = DOUBT_DISK;
-			(void)fail(task->errmsg, "a tablespace is empty");
-		}
+		((struct control_work *)task)->has_verdict = true;
+		((struct control_work *)task)->files = model_examine(node);
 		/* Only an upgrade asks where the last checkpoint begins. */
 		if (model_upgrade(node)->marker.phase == UPGRADING_PREPARED)
 			((struct control_work *)task)->control.checkpoint_lsn =

@@ -54,6 +54,25 @@ model_check_stopped(const struct node *node, char *errmsg)
 	return 0;
 }
 
+struct file_verdict
+model_examine(const struct node *node)
+{
+	if (node->lacks_disk)
+		return (struct file_verdict){ .is_unreadable = true,
+			.reason = "a tablespace is empty" };
+	if (node->doubt.kind == DOUBT_NONE)
+		return (struct file_verdict){ 0 };
+	return (struct file_verdict){ .doubt = node->doubt,
+		.reason = "its files were changed" };
+}
+
+void
+model_forget_files(struct node *node)
+{
+	node->doubt = (struct report_doubt){ 0 };
+	node->was_started_in_doubt = false;
+}
+
 /* ---- the archive ---- */
 
 /*
@@ -245,6 +264,11 @@ start(struct node *node, struct start_work *work, char *errmsg)
 	    node->clone_marker &&
 	    model_upgrade(node)->has_new_programs != (disk->upgraded_in != 0))
 		return fail(errmsg, "database files are incompatible");
+	work->is_refused = node->doubt.kind != work->verdict.doubt.kind;
+	work->verdict = model_examine(node);
+	if (work->is_refused)
+		return 0;
+	node->was_started_in_doubt = node->doubt.kind != DOUBT_NONE;
 	model_upgrade_check_start(node);
 	if (model_slips(20))
 		return fail(errmsg, "a file could not be written");
@@ -262,6 +286,8 @@ start(struct node *node, struct start_work *work, char *errmsg)
 	model_host(node)->has_slot_copy &= !work->drops_slots;
 	work->taken_back = disk->altered.has_upstream || disk->altered.has_list;
 	model_write_files(node, &work->files);
+	if (node->is_outdated && (!standby || !node->gate_marker))
+		sim_fail("files", "n%u serves outdated files", node->index + 1);
 	guard_begin(node, work->page.armed != 0, work->page.epoch,
 	    work->page.deadline_ns);
 	node->pg.gated = node->gate_marker;
@@ -290,6 +316,8 @@ read_markers(const struct node *node, struct markers_look *found)
 	found->clone_half = found->clone && !model_host(node)->clone_whole;
 	found->cloned = found->clone && !found->clone_half ? node->cloned : 0;
 	found->rewind = node->rewind_marker;
+	if (node->was_started_in_doubt)
+		found->started = model_examine(node);
 	found->restored = model_host(node)->restored;
 	return 0;
 }
@@ -406,6 +434,12 @@ carry_out(struct node *node, struct task *task)
 		return find_stray(node, work);
 	case TASK_KILL_STRAY:
 		pg_kill(node);
+		return 0;
+	case TASK_ACCEPT_FILES:
+		if (node->is_outdated)
+			sim_fail("files", "n%u goes on with outdated files",
+			    node->index + 1);
+		model_forget_files(node);
 		return 0;
 	case TASK_READ_MARKERS:
 		return read_markers(node, work);

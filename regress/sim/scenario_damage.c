@@ -156,28 +156,6 @@ scenario_boot_without_disk(void)
 	sweep(3, boot_without_disk_at);
 }
 
-/* pg_resetwal runs on the primary while its agent waits for a majority. */
-void
-scenario_changed_while_stopped(void)
-{
-	begin(DURABILITY_PREFERRED);
-	damaged = old;
-	for (uint32_t i = 0; i < sim.node_count; i++)
-		node_crash_host(sim.nodes[i]);
-	node_boot_host(damaged);
-	run_ms(5000);
-	expect(is_stopped(), "the primary waits");
-	damaged->wal_was_reset = true;
-	run_ms(3000);
-	for (uint32_t i = 0; i < sim.node_count; i++)
-		if (sim.nodes[i] != damaged)
-			node_boot_host(sim.nodes[i]);
-	run_ms(20000);
-	expect(is_stopped() && is_serving(), "another node serves");
-	damaged->wal_was_reset = false;
-	end_well();
-}
-
 void
 scenario_logins_refused(void)
 {

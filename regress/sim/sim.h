@@ -513,7 +513,9 @@ struct node {
 	bool exits_slowly;		/* ... after its checkpoint can be read */
 	int64_t control_slow;		/* added to every read of pg_control */
 	bool lacks_disk;		/* of a tablespace */
-	bool wal_was_reset;		/* pg_control shows that pg_resetwal has run */
+	struct report_doubt doubt;	/* what its files show */
+	bool was_started_in_doubt;
+	bool is_outdated;		/* Only a comparison or a clone helps. */
 	bool control_unreadable;	/* every such read fails */
 	int64_t disk_slow;		/* every write of its store takes */
 	bool port_shut;			/* nobody new gets to its PostgreSQL */

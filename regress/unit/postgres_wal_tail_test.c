@@ -170,29 +170,6 @@ test_odd_files(void)
 	    "nothing is found in a segment that is gone");
 }
 
-static void
-test_reset(void)
-{
-	struct postgres_control control = { .state = "shut down",
-		.timeline = 1,
-		.checkpoint_lsn = { SEGMENT + 40 },
-		.segment_bytes = SEGMENT };
-
-	begin_wal();
-	put_all();
-	ok(!postgres_wal_was_reset(&pg, &control), "an empty file is no reset");
-	add_record(114);
-	put_all();
-	ok(!postgres_wal_was_reset(&pg, &control),
-	    "nor is a checkpoint after a switch of segments");
-	begin_wal();
-	wal_previous = 0;
-	add_record(114);
-	put_all();
-	ok(postgres_wal_was_reset(&pg, &control),
-	    "a checkpoint without a predecessor is");
-}
-
 /* A standby has received only the start of a recycled segment. */
 static void
 test_recycled_page(void)
@@ -306,7 +283,6 @@ main(void)
 	test_replay_end();
 	test_unfinished_record();
 	test_odd_files();
-	test_reset();
 	for (i = 1; i < SEGMENTS; i++)
 		unlink(path_of(1, i));
 	ok(rmdir(path) == 0 && rmdir(top) == 0, "nothing else was written");

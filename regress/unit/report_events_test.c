@@ -214,6 +214,7 @@ test_all_at_once(void)
 	report.more.slots.lost.epoch = report.more.slots.ahead.epoch = 1;
 	report.more.slots.invalid[0] = 'a';
 	report.more.cut_short.at_us = 1;
+	report.more.doubt.kind = DOUBT_CHANGED;
 	report.more.wal_state.fault = WAL_FAULT_WENT_BACK;
 	snprintf(report.hba_error, sizeof(report.hba_error), "line 3");
 	for (i = 0; i < SPACE_COUNT; i++)

@@ -142,12 +142,14 @@ enum property {
 	P_REWIND_JUDGED,
 	P_RESTORE_STOPPED,
 	P_RESTORE_FIRST,
+	P_DOUBTED,
 	P_WAIT_SAYS_WHY,
 	P_COUNT
 };
 
 static const char *const names[P_COUNT] = {
 	[P_ROW] = "every order has a row in every situation",
+	[P_DOUBTED] = "a node in doubt gets no upstream",
 	[P_START_LEASE] = "nothing is started read-write without the lease "
 	    "of the order's epoch",
 	[P_START_LOG] = "nothing is started read-write before the own log is "
@@ -380,6 +382,9 @@ holds(enum property p, const struct step_facts *f, enum step step,
 	case P_RESTORE_FIRST:
 		return !f->restore_wanted || step == STEP_TAKE_RESTORED ||
 		    step == STEP_WAIT || step == STEP_KILL || step == STEP_RELEASE;
+	case P_DOUBTED:
+		return !f->doubted || (step != STEP_START_STANDBY &&
+		    step != STEP_CONFIGURE && step != STEP_FOLLOW);
 	case P_WAIT_SAYS_WHY:
 		return why[0] != '\0' || (step != STEP_WAIT &&
 		    step != STEP_KILL && step != STEP_STOP);
@@ -452,7 +457,8 @@ describe(const struct step_facts *f, char *text, size_t size)
 	    f->given_up ? ", given up" : "",
 	    f->may_write ? ", may write" : "",
 	    f->log_applied ? "" : ", log not applied",
-	    f->unmet ? ", others unmet" : f->relapsed ? ", relapsed" : "",
+	    f->unmet ? ", others unmet" : f->relapsed ? ", relapsed" :
+	    f->doubted ? ", in doubt" : "",
 	    f->upstream_in_force ? ", upstream in force" :
 	    f->upstream_other ? ", other upstream in force" : "",
 	    f->rewind_unfinished ? ", rewind unfinished" : "",
@@ -603,6 +609,9 @@ look_at_standby(struct step_facts *f)
 	f->late_unsearched = true;
 	look_at(f);
 	f->late_unsearched = false;
+	f->doubted = true;
+	look_at(f);
+	f->doubted = false;
 }
 
 /*

@@ -1,18 +1,15 @@
 /*
- * tablespace_disks_test.c - which tablespaces and copies keep a server from
- * running.  The directories are real.
+ * tablespace_disks_test.c - which tablespaces keep a server from running.  The
+ * directories are real.
  */
 #include "postgres/tablespace_disks.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/shorten.h"
 #include "lib/fail.h"
-#include "postgres/data_doubt.h"
 #include "postgres/postgres.h"
 #include "postgres/tablespaces.h"
 #include "tap.h"
@@ -128,28 +125,6 @@ test_replaced(void)
 	ok(!may_run(), "... which no start cures");
 }
 
-static void
-test_copy(void)
-{
-	struct postgres_control control = { .state = "in production",
-		.timeline = 1 };
-	const struct timespec later[2] = { { 0, UTIME_OMIT },
-		{ time(NULL) + 60, 0 } };
-
-	put("global/pg_control", "");
-	is_int(data_doubt_find(&pg, &control, errmsg), DOUBT_COPIED,
-	    "a new pg_control of a running server is a torn copy");
-	control.backup_label = true;
-	is_int(data_doubt_find(&pg, &control, errmsg), DOUBT_NONE,
-	    "... unless it is in a base backup");
-	control.backup_label = false;
-	if (utimensat(AT_FDCWD, PATH_JOIN(pg.data_dir, "global/pg_control"),
-		later, 0) != 0)
-		abort();
-	is_int(data_doubt_find(&pg, &control, errmsg), DOUBT_NONE,
-	    "... or was written long after it was created");
-}
-
 int
 main(void)
 {
@@ -164,7 +139,6 @@ main(void)
 	put("disk/other", "");
 	put("pg_tblspc/other", "");
 	ok(may_run(), "a server without tablespaces may run");
-	test_copy();
 	if (symlink("../disk", PATH_JOIN(pg.data_dir, "pg_tblspc/16384")) != 0)
 		return 1;
 	test_empty();

@@ -94,7 +94,9 @@ gather(struct execute *ex, struct step_facts *f)
 	    server->control.system_identifier !=
 	    ex->local->state.system_identifier;
 	f->shut_down = server->control.shut_down;
-	f->shutdown_known = lsn_is_known(server->control.shutdown_end_lsn);
+	/* pg_resetwal moves the end of the WAL, and no seal must report that. */
+	f->shutdown_known = lsn_is_known(server->control.shutdown_end_lsn) &&
+	    !doubt_holds(ex);
 	f->just_gone = !monotime_is_never(server->gone_at) &&
 	    monotime_diff_ms(ex->local->now, server->gone_at) < STEP_SETTLE_MS;
 	f->others_hold = ex->local->state.sync.count > 0 &&
@@ -317,6 +319,7 @@ static void (*const steps[STEP_COUNT])(struct execute *, const char *why) = {
 	[STEP_CONFIGURE] = do_configure,
 	[STEP_FOLLOW] = do_follow,
 	[STEP_FIND_LATE_COMMITS] = do_find_late,
+	[STEP_CHECK_WAL] = rejoin_check_wal,
 	[STEP_RENEW] = do_wait,
 	[STEP_REWIND] = do_rewind,
 	[STEP_JUDGE_REWIND] = do_judge_rewind,
@@ -447,7 +450,7 @@ execute_turn(struct execute *ex)
 	}
 	/* Streaming would overwrite WAL that is to be kept. */
 	if (wal_check_has_conflict(ex->server) || wal_check_went_back(ex->server) ||
-	    ex->local->wal_memory.in_doubt)
+	    ex->local->wal_memory.in_doubt || doubt_holds(ex))
 		order.join_id = 0;
 	take_up(ex, &order);
 	/* The promise is written while the rest goes on; the answer waits. */
@@ -468,7 +471,7 @@ execute_turn(struct execute *ex)
 	locked_turn(ex);
 	replay_turn(ex);
 	remedy_turn(ex);
-	damaged_turn(ex);
+	doubt_turn(ex);
 	archiver_turn(ex);
 	gather(ex, &facts);
 	step = step_next(&facts, &why);
@@ -698,7 +701,12 @@ execute_shut_down(struct execute *ex)
 	/* A job that stopped the primary has kept the lease for a restart. */
 	if (ex->server->armed && !RULE_OFF("leaving-releases"))
 		fence_release(ex->lease, ex->server->armed_epoch);
-	return true;
+	/* The next agent is to find a digest of the files. */
+	if (monotime_is_never(ex->server->gone_at) || ex->server->has_examined ||
+	    ex->server->control_error[0] != '\0')
+		return true;
+	guarded_read_control(ex->server);
+	return false;
 }
 
 const char *

@@ -9,30 +9,16 @@
 #include "core/shorten.h"
 #include "start_internal.h"
 
-#define AGAIN_MS 1000
-
 static const struct damage *
 damage_of(const struct execute *ex)
 {
 	return &ex->server->disks.files.damage;
 }
 
-/* The data may have been examined before the agent knew the cluster's state. */
 static bool
 is_incomplete(const struct execute *ex)
 {
-	const struct server *server = ex->server;
-	const struct state *state = &ex->local->state;
-	const struct reign *reign = state_reign(state);
-
-	if (server->guarded || reign == NULL)
-		return false;
-	if (server->doubt == DOUBT_COPIED)
-		return reign->primary_id != local_self(ex->local) &&
-		    reign->timeline == server->control.timeline;
-	if (server->doubt == DOUBT_RESET)
-		return state_data_members(state) > 1;
-	return server->doubt == DOUBT_DISK;
+	return !ex->server->guarded && ex->server->files.is_unreadable;
 }
 
 bool
@@ -41,9 +27,9 @@ damaged_stays_down(struct execute *ex)
 	if (!is_incomplete(ex) &&
 	    !damage_prevents_start(damage_of(ex),
 		ex->order.kind == ORDER_FOLLOW))
-		return false;
+		return doubt_stays_down(ex);
 	execute_result(ex, ORDER_RUNNING, "not starting PostgreSQL: %.200s",
-	    is_incomplete(ex) ? ex->server->doubt_reason :
+	    is_incomplete(ex) ? ex->server->files.reason :
 				damage_of(ex)->certain.text);
 	return true;
 }
@@ -81,40 +67,16 @@ damaged_awaits_person(const struct execute *ex, const struct step_facts *f)
 	    !RULE_OFF("disk-awaited");
 }
 
-/* Somebody may work on the data of a primary while it waits for its lease. */
-static bool
-waits_to_start(const struct execute *ex)
-{
-	return ex->order.kind == ORDER_PRIMARY && !ex->server->guarded &&
-	    ex->server->control_known && !ex->working &&
-	    !RULE_OFF("stopped-is-read-again");
-}
-
-/* pg_resetwal moves the end of the WAL forward, and no seal must report that. */
-void
-damaged_turn(struct execute *ex)
-{
-	struct server *server = ex->server;
-
-	if (!is_incomplete(ex) && !waits_to_start(ex))
-		return;
-	if (server->doubt == DOUBT_RESET && is_incomplete(ex)) {
-		server->control.shut_down = false;
-		server->control.shutdown_end_lsn = (lsn_t){ 0 };
-	}
-	if (monotime_diff_ms(ex->local->now, server->control_read) >= AGAIN_MS)
-		guarded_read_control(server);
-}
-
 void
 damaged_fill_report(const struct execute *ex, struct report *report)
 {
 	struct report_health *health = &report->more.health;
 
 	damage_fill_report(damage_of(ex), health);
+	doubt_fill_report(ex, report);
 	if (!is_incomplete(ex) || damage_is_reported(report))
 		return;
 	health->damage = DAMAGE_INACCESSIBLE;
 	shorten_copy(health->damage_text, sizeof(health->damage_text),
-	    ex->server->doubt_reason);
+	    ex->server->files.reason);
 }

@@ -81,6 +81,7 @@ gate_for_start(struct execute *ex, struct start_work *start)
 	/* A conflicting node stays open, so that its rows can be saved. */
 	end->went_back = wal_check_went_back(server) &&
 	    !wal_check_has_conflict(server);
+	end->doubted = doubt_holds(ex) && !wal_check_has_conflict(server);
 	end->clean = end->clean ||
 	    strcmp(control->state, "in archive recovery") == 0;
 	start->portless = gate_shuts_port(&ex->order,

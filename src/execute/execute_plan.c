@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "core/mutant.h"
 #include "rejoin_internal.h"
 
 /* Where the WAL of this node ends, if that can be known now. */
@@ -61,6 +62,37 @@ diverged_at_crash(struct execute *ex, struct rejoin_wal *wal)
 	return true;
 }
 
+/* A node in doubt is mended by a rewind that compares all files. */
+static bool
+is_to_be_compared(const struct execute *ex)
+{
+	const struct checked_wal *checked = &ex->rejoin->checked;
+
+	return doubt_holds(ex) && !ex->server->guarded &&
+	    ((checked->run == ex->run &&
+	    checked->doubt_id == ex->server->files.doubt.id) ||
+	    RULE_OFF("doubted-wal-checked"));
+}
+
+static void
+plan_comparison(struct execute *ex, struct step_facts *f)
+{
+	struct rejoin_part *part = ex->rejoin;
+
+	/* Without any WAL, the node has nothing to keep. */
+	if (part->checked.end.timeline != 0) {
+		part->end = part->checked.end;
+		f->plan = rejoin_plan(&ex->local->state, &part->end,
+		    &part->found);
+	}
+	part->end_known = f->end_known = true;
+	if (f->plan != REJOIN_ATTACH && part->checked.end.timeline != 0)
+		return;
+	f->plan = REJOIN_REWIND;
+	part->found = (struct rejoin_found){
+	    .why = "its files must be compared with the primary's" };
+}
+
 void
 plan_make(struct execute *ex, struct step_facts *f)
 {
@@ -71,7 +103,7 @@ plan_make(struct execute *ex, struct step_facts *f)
 
 	memset(&part->end, 0, sizeof(part->end));
 	part->end.no_rewind = !server->guarded && server->control_known &&
-	    !control->checksums && !control->wal_log_hints;
+	    !control->checksums && !control->wal_log_hints && !doubt_holds(ex);
 	f->end_known = known_end(ex, &part->end, &sample_age_ms) ?
 	    execute_timeline_begin(ex, part->end.timeline, &part->end.begin) :
 	    diverged_at_crash(ex, &part->end);
@@ -79,6 +111,8 @@ plan_make(struct execute *ex, struct step_facts *f)
 	memset(&part->found, 0, sizeof(part->found));
 	f->plan = f->end_known ? rejoin_plan(&ex->local->state, &part->end,
 	    &part->found) : REJOIN_WAIT;
+	if (is_to_be_compared(ex))
+		plan_comparison(ex, f);
 	if (f->end_known || !server->guarded)
 		part->was_attached = f->plan == REJOIN_ATTACH;
 	if (f->plan != part->plan || monotime_is_never(part->plan_since)) {

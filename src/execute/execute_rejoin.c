@@ -7,6 +7,8 @@
 #include "core/shorten.h"
 #include "rejoin_internal.h"
 
+#define CHECK_AGAIN_MS 50
+
 struct rejoin_part *
 rejoin_part_new(void)
 {
@@ -32,6 +34,9 @@ read_markers(struct execute *ex)
 	part->markers.restored = found.restored;
 	part->markers.rewind = found.rewind;
 	part->markers.adopt = found.adopt;
+	/* An earlier agent may have started the server in spite of a doubt. */
+	if (ex->server->guarded)
+		guarded_take_verdict(ex->server, &found.started);
 }
 
 static void
@@ -71,6 +76,7 @@ rejoin_gather(struct execute *ex, struct step_facts *f)
 {
 	plan_make(ex, f);
 	gather_markers(ex, f);
+	f->doubted = doubt_holds(ex);
 	late_gather(ex, f);
 	ex->rejoin->foreign = f->data_foreign;
 }
@@ -104,6 +110,31 @@ rejoin_ask_for_clone(struct execute *ex, const char *why)
 	    words[0] != '\0' ? ": " : "", words,
 	    asked ? "clone it again: failoverctl reclone " : WORDS_CLONE_AGAIN,
 	    asked ? ex->local->conf.node : "");
+}
+
+/*
+ * A comparison overwrites the node's WAL, so the running primary must first have
+ * had its say.  The node keeps its data if it has records that the primary lacks.
+ */
+void
+rejoin_check_wal(struct execute *ex, const char *why)
+{
+	struct server *server = ex->server;
+	const struct agent_link *primary = wal_compare_primary_link(server);
+	struct checked_wal *checked = &ex->rejoin->checked;
+	const struct wal_tail *tail = &server->wal.start.tail;
+
+	execute_result(ex, ORDER_RUNNING, "%s", why);
+	execute_again(ex, CHECK_AGAIN_MS);
+	if (primary == NULL || local_is_behind(ex->local) ||
+	    server->wal.primary_flush.epoch != ex->order.epoch ||
+	    wal_check_start(server, &ex->order, false, true) != START_ALLOWED)
+		return;
+	wal_check_started(server);
+	if (!primary->wal.verdict_due)
+		*checked = (struct checked_wal){ ex->run,
+			server->files.doubt.id,
+			{ tail->timeline, tail->begin, tail->end, false } };
 }
 
 void

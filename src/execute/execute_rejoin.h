@@ -25,6 +25,8 @@ struct wal_cut rejoin_wal_cut(const struct execute *ex);
  * the reclone setting, the coordinator or an operator then starts the clone.
  */
 void rejoin_ask_for_clone(struct execute *ex, const char *why);
+/* Prepares the comparison of a node in doubt; see doubt.h. */
+void rejoin_check_wal(struct execute *ex, const char *why);
 /* Makes a clone or an adoption permanent if keep is true, or else undoes it. */
 void rejoin_conclude(struct execute *ex, bool keep);
 /* Returns true while a program is copying, verifying or rewinding the data. */

@@ -57,7 +57,11 @@ judged(struct work *work)
 		return;
 	}
 	if (work->task.result == 0 && stage->whole) {
-		log_info("rejoin", "rewound");
+		if (doubt_holds(ex))
+			server_note_cut_short(ex->server, "its files were "
+			    "compared with the primary's, and now equal them");
+		else
+			log_info("rejoin", "rewound");
 		part->rewind.errors = part->rewind.short_of_room = 0;
 		clone_finish(ex, "configure the rewound data directory");
 		return;
@@ -226,6 +230,7 @@ start_child(struct execute *ex, const struct rewind_work *rewind)
 	/* The server at this very address has proved to be the primary. */
 	const struct postgres_copy from = { .host = rewind->host,
 	    .address = rewind->number, .port = rewind->port,
+	    .compares = doubt_holds(ex) && !RULE_OFF("doubted-compared"),
 	    .accepts_corrupt = ex->local->state.settings.copy_corrupt_pages };
 	struct spawn spawn = { .kind = SPAWN_REWIND, .copy = &from,
 	    .source_id = rewind->source_id,
@@ -272,7 +277,10 @@ say_rewinding(struct execute *ex)
 	struct rejoin_part *part = ex->rejoin;
 	char from[LSN_TEXT_MAX], to[LSN_TEXT_MAX];
 
-	if (lsn_is_known(part->found.fork))
+	if (doubt_holds(ex))
+		execute_result(ex, ORDER_RUNNING, "comparing its files with the "
+		    "primary's, because %s", ex->server->files.reason);
+	else if (lsn_is_known(part->found.fork))
 		execute_result(ex, ORDER_RUNNING, "rewinding: the local WAL "
 		    "ends at %s, but the cluster left that timeline at %s "
 		    "(%llu bytes never reached the new primary)",
@@ -311,6 +319,7 @@ marked(struct work *work)
 
 	ex->markers_known = false;
 	archiver_kept(ex, &rewind->keep);
+	guarded_take_verdict(ex->server, &rewind->verdict);
 	part->rewind.source_is_early = rewind->early;
 	if (rewind->unasked) {
 		source_is_silent(ex, rewind);
@@ -360,6 +369,8 @@ rewind_begin(struct execute *ex)
 	    member_address_number(ex->server, state_member(&ex->local->state,
 	    rewind->source_id)));
 	rewind->timeline = ex->order.timeline;
+	rewind->has_just_ended = guarded_has_just_ended(ex->server);
+	rewind->verdict = ex->server->files;
 	snprintf(rewind->restore_command, sizeof(rewind->restore_command), "%s",
 	    ex->local->state.settings.restore_command);
 	/* The same WAL is kept and counted once. */

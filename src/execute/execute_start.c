@@ -236,6 +236,11 @@ start_done(struct work *work)
 	struct start_part *part = ex->start;
 	char errmsg[ERRMSG_MAX];
 
+	guarded_take_verdict(ex->server, &start->verdict);
+	if (start->is_refused) {
+		local_ask_turn(ex->local, TURN_REPORT);
+		return;
+	}
 	if (start->taken_back) {
 		part->taken_back++;
 		part->taken_back_us = local_wall_us(ex->local);
@@ -372,6 +377,8 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	start->suspected = standby && relapse_is_suspected(ex);
 	start->log_from = ex->start->relapse.log_from;
 	start->was_stopped = ex->server->was_stopped;
+	start->has_just_ended = guarded_has_just_ended(ex->server);
+	start->verdict = ex->server->files;
 	if (ex->order.kind == ORDER_FOLLOW && upstream_id != 0) {
 		start->slots_epoch = ex->order.epoch;
 		logical_watch_source(ex->server, start->slots_source);

@@ -137,12 +137,16 @@ bool remedy_needs_clone(const struct execute *ex);
 bool damaged_standby_stops(struct execute *ex);
 /* Returns true if files are missing that only a new clone brings back. */
 bool damaged_needs_clone(const struct execute *ex);
-/* Returns true if a stopped standby lacks a disk or commits, and has to wait. */
+/* Returns true if a stopped standby lacks a disk, and has to wait. */
 bool damaged_awaits_person(const struct execute *ex,
     const struct step_facts *f);
-/* Examines the data of any such node again. */
-void damaged_turn(struct execute *ex);
 /* Adds missing files to the report. */
 void damaged_fill_report(const struct execute *ex, struct report *report);
+
+/* ---- execute_doubt.c ---- */
+/* Returns true if somebody has changed this node's files; see doubt.h. */
+bool doubt_holds(const struct execute *ex);
+/* Examines a stopped server's files again, and accepts them if so ordered. */
+void doubt_turn(struct execute *ex);
 
 #endif

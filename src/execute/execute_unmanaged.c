@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "execute_rejoin.h"
+#include "execute_start.h"
 #include "core/unmanaged_postgres.h"
 #include "handover_internal.h"
 #include "lib/log.h"
@@ -48,6 +49,8 @@ end_stray(struct execute *ex, const struct procfs_entry *process)
 	/* Of this node, whatever order comes meanwhile. */
 	stray->work.outlasts_order = true;
 	stray->process = *process;
+	stray->is_restart = guarded_has_just_ended(ex->server) &&
+	    !doubt_holds(ex);
 	execute_work(&stray->work, "kill unguarded PostgreSQL",
 	    kill_done);
 }

@@ -105,7 +105,15 @@ struct clone_search {
 	struct report_site verdict;
 };
 
+/* The end of the WAL of a node in doubt, which the primary has not objected to. */
+struct checked_wal {
+	uint64_t run; /* of the order; 0 = there was no check */
+	uint32_t doubt_id;
+	struct rejoin_wal end;
+};
+
 struct rejoin_part {
+	struct checked_wal checked;
 	uint32_t lost_restore; /* timeline of an accepted copy that is gone */
 	struct late_run late;
 	struct clone_search clone_search;

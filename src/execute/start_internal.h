@@ -58,7 +58,8 @@ struct start_part {
 	struct refusal refusal;
 	/* PID of a postmaster that is restarted under the same lease, or 0. */
 	uint32_t restarting;
-	monotime_t start_failed;   /* time of the last failed start */
+	monotime_t accept_at;	 /* the next attempt to accept changed files */
+	monotime_t start_failed; /* time of the last failed start */
 	monotime_t rewrite_failed; /* time of the last failed rewrite */
 	bool reload_wanted;	   /* a requested reload is outstanding */
 	uint64_t reloads_asked;	   /* number of requested reloads */
@@ -104,5 +105,10 @@ void relapse_judged(struct execute *ex, const struct start_work *start);
  * reason into the order's result.
  */
 bool damaged_stays_down(struct execute *ex);
+
+/* ---- execute_doubt.c ---- */
+/* Returns true, and says why, if a doubt forbids a start under this order. */
+bool doubt_stays_down(struct execute *ex);
+void doubt_fill_report(const struct execute *ex, struct report *report);
 
 #endif

@@ -24,8 +24,8 @@ usage(void)
 	fprintf(stderr, "usage: failover-guard -s SOCKET -l LOGFILE -D DATADIR "
 	    "[-g] [-p] [-d DEADLINE_NS]\n"
 	    "                      [-m MARGIN_MS] [-e EPOCH] [-L LEASE_MS] "
-	    "[-w WATCHDOG] -- "
-	    "POSTGRES_PROGRAM [ARGUMENT ...]\n");
+	    "[-w WATCHDOG]\n"
+	    "                      [-a FILE] -- POSTGRES_PROGRAM [ARGUMENT ...]\n");
 	exit(64);
 }
 
@@ -67,7 +67,7 @@ parse(int argc, char **argv, struct guard_arguments *args)
 
 	memset(args, 0, sizeof(*args));
 	args->agent.margin_ms = GUARD_MARGIN_MS;
-	while ((option = getopt(argc, argv, "+s:l:D:gpd:m:e:L:w:")) != -1) {
+	while ((option = getopt(argc, argv, "+s:l:D:gpd:m:e:L:w:a:")) != -1) {
 		switch (option) {
 		case 's':
 			args->socket_path = absolute(optarg,
@@ -102,6 +102,9 @@ parse(int argc, char **argv, struct guard_arguments *args)
 			break;
 		case 'w':
 			args->watchdog = absolute(optarg, GUARD_PATH_MAX);
+			break;
+		case 'a':
+			args->alive_file = absolute(optarg, GUARD_PATH_MAX);
 			break;
 		default:
 			usage();
@@ -168,7 +171,9 @@ run_daemon(const struct guard_arguments *args, int ready_fd)
 		return n > 0 ? 1 : 2;
 	}
 	guard.ready_fd = ready_fd;
+	guard_alive_begin(args->alive_file);
 	guard_run(&guard);
+	guard_alive_await();
 	return 0;
 }
 

@@ -115,6 +115,7 @@ static void
 end(struct guard *guard, int64_t now)
 {
 	guard->half.kill_ms = (uint32_t)((now - guard->kill_began_ns) / MS);
+	guard_alive_end();
 	watchdog_disarm(&guard->watchdog);
 	guard->half.features &= ~GUARD_HAS_WATCHDOG;
 	cgroup_free(&guard->cgroup);

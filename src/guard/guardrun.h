@@ -22,6 +22,7 @@ struct guard_arguments {
 	const char *log_file;
 	const char *data_dir;
 	const char *watchdog;		/* NULL = none */
+	const char *alive_file;		/* NULL = none */
 	struct guard_page_agent agent;	/* the first value of that half */
 	bool watch_standby_signal;
 	char **postgres_argv;		/* [0] is an absolute path */
@@ -90,6 +91,14 @@ void	guard_release(struct guard *guard);
 
 /* From the fork to the end; returns when no process is left. */
 void	guard_run(struct guard *guard);
+
+/* guard_alive.c */
+
+/* Keeps the present time in a file; must come after the fork.  file may be NULL. */
+void	guard_alive_begin(const char *file);
+/* Has the file say that no process is left, and does not wait for that. */
+void	guard_alive_end(void);
+void	guard_alive_await(void);
 
 /* guard_kill.c */
 

@@ -107,6 +107,35 @@ has_sound_node(const struct assessment *s)
 	return false;
 }
 
+static void
+warn_of_doubt(struct assessment *s, const struct member *member,
+    const struct report *report)
+{
+	const char *reason = report->more.health.damage_text;
+
+	if (member->id == s->reign->primary_id)
+		status_warn_run(s, FINDING_files_changed, "failoverctl explain",
+		    "%s: %s. It serves nobody, and a sound node takes over "
+		    "once "
+		    "that loses no commit. If you know that its files are "
+		    "right, "
+		    "use failoverctl failover %s --accept-data-loss",
+		    member->name, reason, member->name);
+	else if (status_warn_of_wal(s, member, report) ||
+	    late_commits_are_held(member, report))
+		status_warn(s, FINDING_files_changed, "%s: %s", member->name,
+		    reason);
+	else
+		status_warn(s, FINDING_files_changed,
+		    "%s: %s. It serves nobody until it has been compared with "
+		    "a "
+		    "running primary, which needs no command%s%s",
+		    member->name, reason,
+		    report->order_result == ORDER_FAILED ? ". " : "",
+		    report->order_result == ORDER_FAILED ? report->message :
+							   "");
+}
+
 /*
  * Warns about missing or inaccessible data files.  Returns true if it did,
  * since that explains the node's other problems.
@@ -122,7 +151,9 @@ warn_of_damage(struct assessment *s, const struct member *member,
 
 	if (!damage_is_reported(report) || member->reclone != 0)
 		return false;
-	if (member->id == s->reign->primary_id)
+	if (report->more.doubt.kind != DOUBT_NONE)
+		warn_of_doubt(s, member, report);
+	else if (member->id == s->reign->primary_id)
 		status_warn_run(s, FINDING_data_damaged,
 		    removed && !has_sound_node(s) && status_way_to_restore(s) ?
 			status_way_to_restore(s) :

@@ -362,6 +362,14 @@ format_tls(struct codec *codec, struct report_tls *part)
 }
 
 static void
+format_doubt(struct codec *codec, struct report_doubt *part)
+{
+	codec_enum(codec, &part->kind, DOUBT_RUN);
+	codec_u32(codec, &part->id);
+	codec_lsn(codec, &part->last_commit);
+}
+
+static void
 format_sorting(struct codec *codec, struct report_sorting *part)
 {
 	codec_u64(codec, &part->epoch);

@@ -13,6 +13,7 @@
 #include "lib/json_fields.h"
 #include "lib/json_text.h"
 #include "lib/marker.h"
+#include "postgres/file_record.h"
 
 #define TEXT(member)   JSON_FIELD(BYTES, struct upgrade_side, member)
 #define NUMBER(member) JSON_FIELD(DIGITS, struct upgrade_side, member)
@@ -97,7 +98,10 @@ upgrade_marker_write(const char *state_dir, const struct upgrade_marker *marker,
 int
 upgrade_marker_remove(const char *state_dir, char *errmsg)
 {
-	return marker_remove(state_dir, MARKER_UPGRADE, errmsg);
+	/* The files were not examined while the marker was there. */
+	return file_record_forget(state_dir, errmsg) != 0 ?
+	    -1 :
+	    marker_remove(state_dir, MARKER_UPGRADE, errmsg);
 }
 
 void

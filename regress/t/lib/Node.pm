@@ -392,7 +392,17 @@ sub try_snapshot
 }
 
 # Puts the snapshot in place of those directories; the host has to be off.
+# The record of the files is removed, because it cannot tell the snapshot of a
+# whole machine, or one since the last checkpoint, from the present.
 sub revert
+{
+	my ($self) = @_;
+
+	$self->put_copy_back;
+	unlink $self->state_dir . '/markers/files';
+}
+
+sub put_copy_back
 {
 	my ($self) = @_;
 

@@ -332,6 +332,24 @@ my @COMMANDS = (
 	[ 1, 'kill', 'primary', 'pg_ctl kill ABRT $(head -n 1 $PGDATA/postmaster.pid)' ],
 );
 
+# Rows are [CASES, NAME, USUAL PLACE, COMMAND, OPTIONS].  The command runs in the node's
+# directory while all hosts are off, after a shutdown or a power cut.  "old" has a copy
+# of the node from before the last checkpoint, and $TABLE is the file of a table.
+my @WHILE_OFF = (
+	[ 4, 'older-file', 'stopped/primary power-cut/standby', 'cp -p old/data/$TABLE data/$TABLE' ],
+	[ 4, 'older-directory', 'power-cut/primary stopped/standby',
+	    'rm -r data/${TABLE%/*} && cp -a old/data/${TABLE%/*} data/base' ],
+	[ 4, 'older-tablespace', 'stopped/primary power-cut/standby',
+	    'rm -r mnt/space && mv old/mnt/space mnt', first => \@TABLESPACE ],
+	[ 4, 'older-wal-disk', 'power-cut/primary stopped/standby',
+	    'rm -r data/pg_wal && mv old/data/pg_wal data' ],
+	[ 4, 'short-file', 'power-cut/primary stopped/standby',
+	    'cp -p data/$TABLE short && truncate -s -8192 short && mv short data/$TABLE' ],
+	[ 4, 'run-by-hand', 'power-cut/primary stopped/standby',
+	    'rm -f data/postmaster.pid data/standby.signal && pg_resetwal -f data && ' .
+	    'echo "TABLE orders LIMIT 1" | postgres --single -D data shop' ],
+);
+
 # Rows are [CASES, NAME, USUAL PLACE, PATH] of a file that does not belong there.
 my @STRAY_FILES = (
 	[ 1, 'standby.signal', 'primary', 'data/standby.signal', only => 'primary' ],
@@ -406,6 +424,8 @@ sub product
 	my @cases = (
 		(map { cases_of('signal', $_, 'signal', SIGNALS) } @PROCESSES),
 		(map { cases_of('stray', $_, 'stray') } @STRAY_FILES),
+		(map { cases_of('off', [ @$_, only => 'one' ], 'off', qw(stopped power-cut)) }
+		    @WHILE_OFF),
 		(map { cases_of('pg_ctl', $_, 'command') } @COMMANDS));
 
 	for my $kind (keys %FILES) {

@@ -176,6 +176,27 @@ sub run_command
 	return any_of();
 }
 
+sub change_while_off
+{
+	my ($t, $case, $node) = @_;
+	my $table = $t->as_admin($node, q{SELECT pg_relation_filepath('orders')});
+	my $shell = sub {
+		$t->run_ok(60, $t->on_host($node->name), "TABLE=$table",
+		    "PATH=$SabotageTest::BIN:$ENV{PATH}", 'sh', '-c', "cd ${\ $node->dir} && $_[0]");
+	};
+
+	$t->run_everywhere(['DELETE FROM orders WHERE id > 1000']);
+	# A running server may remove a file that is being copied.
+	$shell->('mkdir old && { cp -a data mnt old || test -d old/mnt/space; }');
+	$t->run_everywhere([ 'INSERT INTO orders SELECT n, md5(n::text) FROM ' .
+	    'generate_series(1001, ' . SabotageTest::ORDERS . ') n' ]);
+	$t->shut_down if $case->{action} eq 'stopped';
+	$t->power_off($t->nodes);
+	$shell->($case->{what});
+	$t->boot($_) for $t->nodes;
+	return any_of();
+}
+
 # --- SQL ------------------------------------------------------------------
 
 sub leave_session
@@ -213,7 +234,7 @@ sub run_sql
 # --- A case ---------------------------------------------------------------
 
 my %MEANS = (file => \&damage_file, signal => \&send_signal, command => \&run_command,
-    sql => \&run_sql, stray => \&leave_file);
+    sql => \&run_sql, stray => \&leave_file, off => \&change_while_off);
 
 # Returns { names => PATTERN, undo => FUNCTION or undef }.
 sub apply

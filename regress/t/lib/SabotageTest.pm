@@ -240,6 +240,20 @@ sub power_off
 	return;
 }
 
+# The standbys stop first, so that the primary stays the same.
+sub shut_down
+{
+	my ($self) = @_;
+	my $primary = $self->primary_node;
+
+	for my $node ((grep { $_ != $primary } $self->nodes), $primary) {
+		kill TERM => $self->pids_on($node->name, qr{/failoverd -c});
+		$self->wait_until(sub { $self->has_ended($node->name) }, 90, 'the agent to end') or
+		    die "an agent keeps running\n";
+	}
+	return;
+}
+
 # Starts an agent as its unit does, and returns an exit status and its last words.
 sub start_agent
 {

@@ -64,6 +64,7 @@ struct copy {
 	char places[PLACES_SIZE];	/* of what is not in it, tablespaces.h */
 	uint64_t rate_kb;	/* a second; 0 = no limit */
 	bool archived;		/* WAL that the slot loses can be had */
+	bool trusts_nothing;	/* A rewind compares all files. */
 	struct stage_journal *stage;	/* takes what is to change; NULL = the
 				 * data directory itself */
 	const struct data_rule *rule;	/* tells the host's files, which stay as

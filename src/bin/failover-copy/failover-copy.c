@@ -34,7 +34,7 @@ usage(void)
 	    "                      [-k FILE] [-r KB] [-acg] CONNINFO\n"
 	    "       failover-copy -b -P FILE CONNINFO PROGRAM "
 	    "[ARGUMENT ...]\n"
-	    "       failover-copy -D DIRECTORY [-k FILE] [-P FILE] [-c] -w FILE "
+	    "       failover-copy -D DIRECTORY [-k FILE] [-P FILE] [-Cc] -w FILE "
 	    "CONNINFO\n");
 	exit(EXIT_USAGE_ERROR);
 }
@@ -280,7 +280,8 @@ run(struct copy *copy, const char *slot, char *errmsg)
 static int
 run_rewind(struct copy *copy, const char *conf, char *errmsg)
 {
-	const int rc = rewind_stage(copy, conf, errmsg);
+	const int rc = copy->trusts_nothing ? REWIND_MUST_COMPARE :
+	    rewind_stage(copy, conf, errmsg);
 
 	return rc == REWIND_MUST_COMPARE ? run(copy, NULL, errmsg) : rc;
 }
@@ -384,9 +385,11 @@ main(int argc, char **argv)
 	bool whole = false;
 	int option, rc;
 
-	while ((option = getopt(argc, argv, "+D:S:abcgk:l:r:P:w:")) != -1) {
+	while ((option = getopt(argc, argv, "+CD:S:abcgk:l:r:P:w:")) != -1) {
 		if (option == 'D')
 			copy.data_dir = optarg;
+		else if (option == 'C')
+			copy.trusts_nothing = true;
 		else if (option == 'S')
 			slot = optarg;
 		else if (option == 'a')

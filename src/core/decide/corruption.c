@@ -29,7 +29,7 @@ corruption_why_unreadable(const struct state *state, uint32_t member_id,
     const struct report *report)
 {
 	if (damage_is_reported(report))
-		return "files are missing from its data directory";
+		return damage_in_short(report);
 	if (corruption_is_reported(report))
 		return "it has corrupt pages";
 	if (collation_differs(state, member_id, report))
@@ -231,14 +231,8 @@ static bool
 store_damage(const struct facts *f, struct decision *d,
     const struct collation_damage *damage, const char *event)
 {
-	if (f->state->level < LEVEL_RECOVERY) {
-		if (!decide_level_is_understood(f->state, f->in->view,
-			LEVEL_RECOVERY))
-			return false;
-		decide_command(f, d, CMD_LEVEL, "%s", "");
-		decide_level_command(LEVEL_RECOVERY, &d->command);
-		return true;
-	}
+	if (f->state->level < LEVEL_RECOVERY)
+		return decide_raise_level(f, d, LEVEL_RECOVERY);
 	decide_command(f, d, CMD_SECTION, "%s", event);
 	d->command.u.row = (struct section_row){ .tag = SECTION_COLLATIONS,
 		.key = COLLATIONS_KEY };

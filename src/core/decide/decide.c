@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "decide_maintenance.h"
+#include "core/doubt.h"
 #include "core/liveness.h"
 #include "core/mutant.h"
 #include "core/rejoin.h"
@@ -85,8 +86,9 @@ primary_idle(const struct facts *f)
 	return f->primary_liveness == LIVENESS_FRESH &&
 	    f->primary->report.lease_epoch == f->reign->epoch &&
 	    !monotime_is_never(f->primary->idle_since) &&
-	    monotime_diff_ms(f->in->now, f->primary->idle_since) >=
-	    f->state->settings.hang_ms && !decide_primary_stops(f) &&
+	    (monotime_diff_ms(f->in->now, f->primary->idle_since) >=
+	    f->state->settings.hang_ms || doubt_of(f->state,
+	    &f->primary->report) != DOUBT_NONE) && !decide_primary_stops(f) &&
 	    !RULE_OFF("idle-is-over");
 }
 
@@ -422,6 +424,8 @@ list_sealed(const struct facts *f, const struct candidate *winner,
 	for (i = 0; i < count && list->count < SYNC_MAX; i++) {
 		member = state_member(f->state, q[i].member_id);
 		if (member->id == winner->member_id || q[i].went_back ||
+		    doubt_of(f->state, &view_of(f->in->view,
+		    member->id)->report) != DOUBT_NONE ||
 		    !decide_may_acknowledge(member) || member->given_up ||
 		    site_has(except, member) || (rejoin_has_left(f->state,
 		    q[i].position, winner->position) &&
@@ -847,6 +851,8 @@ static const struct {
 	{ IN(REIGN_OPEN) | IN(REIGN_PROMOTING) | IN(REIGN_SEALING),
 	    decide_site_waits,
 	    "the coordinator's site has resumed without another site -> wait" },
+	{ IN(REIGN_OPEN) | IN(REIGN_SEALING), decide_doubts,
+	    "the files of every node were changed -> go on with the best ones" },
 	{ IN(REIGN_SEALING), row_promote,
 	    "enough nodes are cut off from the old primary -> fetch any "
 	    "missing WAL, then promote" },

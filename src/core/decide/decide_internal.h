@@ -200,6 +200,23 @@ bool	decide_awaits_collations(const struct facts *f,
 /* Under a seal: is f->named_id still awaited before another is promoted? */
 bool	decide_awaits_named(const struct facts *f);
 
+/* ---- decide_doubt.c ---- */
+/* Returns true if an operator's order lets this node in doubt be promoted. */
+bool	decide_doubted_is_last_resort(const struct facts *f,
+	    const struct member *doubted);
+/* Returns NULL unless a doubt keeps the reporting member's WAL from counting. */
+const char *decide_why_doubt_not_counted(const struct facts *f,
+	    const struct member *doubted);
+/* Returns true if a primary that begins at reach would lack such commits. */
+bool	decide_would_drop_manual_commits(const struct facts *f,
+	    struct position reach, struct trace *trace);
+decide_row_fn decide_doubts;
+
+/* ---- decide_level.c ---- */
+/* Proposes that level, unless some agent does not understand it. */
+bool	decide_raise_level(const struct facts *f, struct decision *d,
+	    uint32_t level);
+
 /* ---- decide_loss.c ---- */
 /*
  * WAL that may be lost if best is promoted now: 0 where the sealed nodes prove

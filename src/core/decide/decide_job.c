@@ -129,7 +129,7 @@ target_flaw(const struct facts *f, const struct job *job)
 	    there->report.sample_age_ms > f->state->settings.detect_ms)
 		return "its PostgreSQL does not answer";
 	if (damage_is_reported(&there->report))
-		return "files are missing from its data directory";
+		return damage_in_short(&there->report);
 	/* Nobody streams from a primary that is down. */
 	if (!there->report.receiver_streaming && job->step != JOB_STEP_STOP)
 		return "it is not streaming";

@@ -160,3 +160,13 @@ decide_store(const struct facts *f, struct decision *d, struct trace *trace)
 	}
 	return false;
 }
+
+bool
+decide_raise_level(const struct facts *f, struct decision *d, uint32_t level)
+{
+	if (!decide_level_is_understood(f->state, f->in->view, level))
+		return false;
+	decide_command(f, d, CMD_LEVEL, "%s", "");
+	decide_level_command(level, &d->command);
+	return true;
+}

@@ -495,9 +495,11 @@ decide_renewal(const struct facts *f, struct decision *d,
 		    "on copy %u of its data directory -> treat the rewound "
 		    "data as a new copy", member->name,
 		    member->incarnation);
-		decide_command(f, d, CMD_MEMBER_PHASE, "%s is to be rewound; "
+		decide_command(f, d, CMD_MEMBER_PHASE, "%s is to be %s; "
 		    "its data directory will count as a new copy",
-		    member->name);
+		    member->name, view_of(f->in->view,
+		    member->id)->report.more.doubt.kind != DOUBT_NONE ?
+		    "compared with the primary" : "rewound");
 		d->command.u.phase.id = member->id;
 		d->command.u.phase.phase = MEMBER_READY;
 		d->command.u.phase.new_incarnation = true;

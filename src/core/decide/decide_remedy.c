@@ -221,9 +221,7 @@ order_remedy(const struct facts *f, struct decision *d,
 	else if (f->state->level < LEVEL_RECOVERY) {
 		trace_add(trace, "%s needs a remedy -> raise the format level",
 		    member->name);
-		decide_command(f, d, CMD_LEVEL, "%s", "");
-		decide_level_command(LEVEL_RECOVERY, &d->command);
-		return true;
+		return decide_raise_level(f, d, LEVEL_RECOVERY);
 	} else {
 		decide_command(f, d, CMD_SECTION, "%s %s, and is to be %s%s%s",
 		    member->name, trouble_rows[found->trouble].words,

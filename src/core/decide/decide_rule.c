@@ -11,6 +11,7 @@
 
 #include "core/corruption.h"
 #include "core/damage.h"
+#include "core/doubt.h"
 #include "core/mutant.h"
 #include "core/reach.h"
 #include "core/rejoin.h"
@@ -56,7 +57,7 @@ is_worth_starting(const struct facts *f, const struct report *report)
 {
 	const struct member *member = state_member(f->state, report->member_id);
 
-	return waits_whole(f->state, report) || (f->accept_loss &&
+	return decide_would_be_started(f->state, report) || (f->accept_loss &&
 	    report->plan == REJOIN_RECLONE &&
 	    (report->pg_state == PG_CLONING || report->pg_state == PG_FAILED) &&
 	    (report->more.copy == COPY_KEPT || (report->more.copy == COPY_WHOLE &&
@@ -66,7 +67,8 @@ is_worth_starting(const struct facts *f, const struct report *report)
 bool
 decide_would_be_started(const struct state *state, const struct report *report)
 {
-	return waits_whole(state, report);
+	return waits_whole(state, report) ||
+	    doubt_of(state, report) != DOUBT_NONE;
 }
 
 /* A node with a fault in its WAL hides its position from older coordinators. */
@@ -104,7 +106,8 @@ decide_likely_position(const struct state *state, const struct report *report)
 
 	if (has_position(report))
 		return report->position;
-	if (waits_whole(state, report)) {
+	/* A node in doubt would not hold up a seal, and can send WAL after it. */
+	if (waits_whole(state, report) && doubt_of(state, report) == DOUBT_NONE) {
 		if (report->more.copy == COPY_KEPT ||
 		    keeps_old_data(state, report))
 			return report->more.copy_end;
@@ -150,7 +153,8 @@ would_be_sealed(const struct facts *f, const struct member *member,
 	    member->incarnation == f->reign->primary_incarnation)
 		/* A primary that lives on is not to be counted. */
 		return f->died || f->named_id != 0 ||
-		    f->phase == REIGN_PROMOTING;
+		    f->phase == REIGN_PROMOTING ||
+		    doubt_of(f->state, report) != DOUBT_NONE;
 	if (f->phase == REIGN_PROMOTING && has_position(report) &&
 	    report->sealed_epoch == f->state->seal)
 		return true;
@@ -211,6 +215,7 @@ why_not_counted(const struct facts *f, bool likely,
     const struct member *member)
 {
 	const struct hearing *hearing = view_of(f->in->view, member->id);
+	const char *why;
 
 	if (!member->has_data)
 		return "a witness has no data";
@@ -232,7 +237,9 @@ why_not_counted(const struct facts *f, bool likely,
 		    "its agent is not reporting" :
 		    "its agent has not reported since contact with the primary "
 		    "was lost";
-	return why_not_sealed(f, likely, member, &hearing->report);
+	why = decide_why_doubt_not_counted(f, member);
+	return why != NULL ? why :
+	    why_not_sealed(f, likely, member, &hearing->report);
 }
 
 /*
@@ -396,10 +403,14 @@ why_not_candidate(const struct facts *f, bool likely,
 	/* Whoever leads still is worked on only when another one does. */
 	if (member->maintenance_us != 0 && !is_last_primary(state, member))
 		return "in maintenance";
+	if (doubt_of(state, report) != DOUBT_NONE) {
+		if (!decide_doubted_is_last_resort(f, member) &&
+		    !RULE_OFF("doubted-not-promoted"))
+			return damage_in_short(report);
 	/* A rewind would then remove those files from the other nodes too. */
-	if (damage_is_reported(report) && !is_last_primary(state, member) &&
-	    !RULE_OFF("damaged-not-promoted"))
-		return "files are missing from its data directory";
+	} else if (damage_is_reported(report) &&
+	    !is_last_primary(state, member) && !RULE_OFF("damaged-not-promoted"))
+		return damage_in_short(report);
 	if (member->apply_delay_ms != 0 && member->id != f->named_id &&
 	    !RULE_OFF("delayed-if-named"))
 		return "its replay is delayed, and the operator did not "
@@ -887,6 +898,12 @@ decide_rule(const struct facts *f, bool likely, struct ruling *ruling,
 	} else
 		kind = durable ? find_winner(f, &q, ruling, trace) :
 		    RULING_REFUSED;
+	if (kind != RULING_REFUSED && decide_would_drop_manual_commits(f,
+	    kind == RULING_FETCH ? ruling->reach : ruling->best.position,
+	    trace)) {
+		kind = RULING_REFUSED;
+		durable = false;
+	}
 	if (kind == RULING_REFUSED)
 		ruling->obstacle = obstacle_of(f, &q, durable);
 	return kind;

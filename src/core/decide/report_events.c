@@ -227,6 +227,20 @@ wal_fault_found(const struct report_context *h, char *what)
 }
 
 static bool
+files_changed(const struct report_context *h, char *what)
+{
+	const struct report_more *more = &h->report->more;
+
+	if (more->doubt.kind == DOUBT_NONE)
+		return false;
+	set_text(what, more->health.damage_text);
+	return h->before != NULL ?
+	    h->before->more.doubt.kind == DOUBT_NONE ||
+		h->before->more.doubt.id != more->doubt.id :
+	    !is_recorded(h, what, h->wall_us - EVENT_REPEAT_US);
+}
+
+static bool
 cut_short(const struct report_context *h, char *what)
 {
 	const struct report_cut_short *part = &h->report->more.cut_short;
@@ -300,6 +314,8 @@ static const struct {
 	{ slots_invalidated, "a logical slot of the member was invalidated" },
 	{ wal_fault_found,
 	    "the member's data directory was reverted, or its WAL conflicts" },
+	{ files_changed,
+	    "the files of the member's stopped server were changed" },
 	{ cut_short, "the member ended something that clients waited for" },
 	{ hba_changed,
 	    "the member's pg_hba.conf has a new error, or is valid "

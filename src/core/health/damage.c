@@ -90,6 +90,14 @@ damage_is_reported(const struct report *report)
 	return report->more.health.damage > DAMAGE_SUSPECTED;
 }
 
+const char *
+damage_in_short(const struct report *report)
+{
+	return report->more.doubt.kind != DOUBT_NONE ?
+	    "its files were changed while PostgreSQL was stopped" :
+	    "files are missing from its data directory";
+}
+
 bool
 damage_prevents_start(const struct damage *damage, bool follows)
 {

@@ -14,6 +14,8 @@ gate_is_needed(const struct gate_end *end)
 {
 	if (end->held || RULE_OFF("gate-needed"))
 		return false;
+	if (end->doubted && !RULE_OFF("gate-doubted"))
+		return true;
 	/* Nothing is here that the next primary has not. */
 	if (end->copied || ((lsn_is_known(end->fork) ||
 	    RULE_OFF("gate-shared")) && !end->beyond) ||

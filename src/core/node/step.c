@@ -258,6 +258,8 @@ rewind_marked(F *f)
 
 static bool rewind_unfinished(F *f) { return f->rewind_unfinished; }
 static bool late_unsearched(F *f) { return f->late_unsearched; }
+static bool doubted(F *f) { return f->doubted; }
+static bool doubted_runs(F *f) { return f->doubted && f->guarded; }
 static bool relapsed(F *f) { return f->relapsed; }
 static bool
 crashed(F *f)
@@ -412,6 +414,8 @@ static const struct {
 	    "primary's"),
 	ROW(ORDER_FOLLOW, conflicts_runs, STEP_FAIL,
 	    "its WAL conflicts with the primary's; its data is kept"),
+	ROW(ORDER_FOLLOW, doubted_runs, STEP_STOP,
+	    "its files must be compared with the primary's"),
 	ROW(ORDER_FOLLOW, starting_astray, STEP_CONFIGURE,
 	    "PostgreSQL may need WAL from the new upstream to finish starting"),
 	ROW(ORDER_FOLLOW, starting, STEP_WAIT, "PostgreSQL is starting"),
@@ -447,6 +451,8 @@ static const struct {
 	    "the cluster still relies on commits that this node acknowledged"),
 	ROW(ORDER_FOLLOW, must_rewind, STEP_REWIND,
 	    "its WAL has diverged"),
+	ROW(ORDER_FOLLOW, doubted, STEP_CHECK_WAL,
+	    "its files must be compared with the primary's"),
 	ROW(ORDER_FOLLOW, relapsed, STEP_ASK_CLONE,
 	    "its PostgreSQL keeps exiting"),
 	ROW(ORDER_FOLLOW, crashed_now, STEP_WAIT,

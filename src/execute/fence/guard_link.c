@@ -106,6 +106,10 @@ build_arguments(const struct guard_options *options,
 		args->argv[n++] = "-w";
 		args->argv[n++] = options->watchdog;
 	}
+	if (options->alive_file != NULL) {
+		args->argv[n++] = "-a";
+		args->argv[n++] = options->alive_file;
+	}
 	if (options->agent.armed)
 		args->argv[n++] = "-p";
 	if (options->watch_standby_signal)

@@ -89,8 +89,25 @@ control_run(struct task *task)
 	if (postgres_read_control(&work->pg, &work->control, task->errmsg) != 0)
 		return -1;
 	postgres_read_crash_end(&work->pg, &work->control);
-	work->doubt = data_doubt_find(&work->pg, &work->control, task->errmsg);
+	work->has_verdict = file_record_examine(&work->pg, work->scrutiny,
+	    &work->files);
 	return 0;
+}
+
+bool
+guarded_has_just_ended(const struct server *server)
+{
+	return server->had_answered && monotime_diff_ms(server->local->now,
+	    server->gone_at) < JUST_ENDED_MS;
+}
+
+void
+guarded_take_verdict(struct server *server, const struct file_verdict *verdict)
+{
+	if (verdict->doubt.kind != DOUBT_NONE &&
+	    strcmp(verdict->reason, server->files.reason) != 0)
+		log_error("look", "%s", verdict->reason);
+	server->files = *verdict;
 }
 
 static void
@@ -115,10 +132,12 @@ control_done(struct task *task)
 	snprintf(server->control_error,
 	    sizeof(server->control_error), "%s", task->result != 0 ?
 	    task->errmsg : "");
-	server->doubt = work->doubt;
-	snprintf(server->doubt_reason, sizeof(server->doubt_reason), "%s",
-	    task->errmsg);
+	if (work->has_verdict && !server->guarded)
+		guarded_take_verdict(server, &work->files);
+	server->has_examined = work->scrutiny != FILES_SKIP;
 	server->control_read = local_clock(server->local);
+	server->control_read_ms = monotime_diff_ms(server->control_read,
+	    work->begun);
 	local_ask_turn(server->local, TURN_REPORT);
 	free(work);
 }
@@ -138,6 +157,10 @@ guarded_read_control(struct server *server)
 	work->server = server;
 	work->pg = server->pg;
 	work->of = server->control_changes;
+	work->begun = server->local->now;
+	/* The second read after an end is that of an agent which is leaving. */
+	work->scrutiny = !guarded_has_just_ended(server) ? FILES_EXAMINE :
+	    server->control_known ? FILES_ONLY_RECORD : FILES_SKIP;
 	if (local_begin(server->local, &work->task, TASK_READ_CONTROL,
 		control_run, control_done))
 		server->reading_control = true;
@@ -280,7 +303,8 @@ none_left(struct server *server)
 	if (server->status.reason == GUARD_REASON_EXITED)
 		server->callbacks->exited(server->execute,
 		    server->was_answering);
-	server->was_answering = false;
+	server->had_answered = server->was_answering;
+	server->was_answering = server->has_examined = false;
 	guarded_forget_control(server);
 	run_seal_forget(&server->seal);
 	run_promote_forget(&server->promote);

@@ -14,8 +14,12 @@ struct control_work {
 	struct postgres pg;
 	/* value of control_changes when the task started */
 	uint32_t of;
-	struct postgres_control control; /* result of the task */
-	enum data_doubt doubt;		 /* The task's errmsg has the reason. */
+	monotime_t begun;
+	enum file_scrutiny scrutiny;
+	/* Results of the task. */
+	struct postgres_control control;
+	bool has_verdict;
+	struct file_verdict files;
 };
 
 /*

@@ -156,7 +156,8 @@ judge_records(struct server *server)
 	uint32_t i, count = 0;
 
 	for (i = 0; i < local->link_count; i++)
-		if (has_answered(server, &local->links[i]))
+		if (has_answered(server, &local->links[i]) &&
+		    !local->links[i].wal.is_no_evidence)
 			list[count++] = (struct wal_comparison){
 				local->links[i].wal.tail.end,
 				local->links[i].wal.match

@@ -166,6 +166,9 @@ send_tail(struct server *server, struct agent_link *link,
 	/* WAL that is known to conflict is no evidence against the primary. */
 	if (!wal_check_has_conflict(server))
 		message.tail = *tail;
+	if (server->files.doubt.kind == DOUBT_RUN &&
+	    !RULE_OFF("manual-wal-no-evidence"))
+		message.match = WAL_MATCH_DIFFERENT;
 	link->wal.question = 0;
 	link->wal.sent = message.tail;
 	link->wal.sent_at = server->local->now;
@@ -218,7 +221,8 @@ respond_to_standbys_ahead(struct server *server)
 		const struct agent_link *link = link_of(local,
 		    list->names[i].member_id);
 
-		if (link == NULL || link->wal.compare_due)
+		if (link == NULL || link->wal.compare_due ||
+		    link->wal.is_no_evidence)
 			continue;
 		if (link->wal.match == WAL_MATCH_MISSING && !link->wal.rejected)
 			ahead++;
@@ -334,6 +338,14 @@ is_tail_due(const struct server *server, const struct agent_link *link)
 		    SEND_AGAIN_MS);
 }
 
+/* An agent that has just started does not know yet who has written its WAL. */
+static bool
+awaits_verdict(const struct server *server)
+{
+	return server->reading_control &&
+	    monotime_is_never(server->control_read);
+}
+
 static void
 ask_for_tails(struct server *server)
 {
@@ -392,7 +404,7 @@ wal_compare_turn(struct server *server)
 			plan_comparison(server, link);
 		if (link->wal.compare_due)
 			begin_read(server, link, true);
-		else if (link->wal.question != 0 ||
+		else if ((link->wal.question != 0 && !awaits_verdict(server)) ||
 		    (link == primary && is_tail_due(server, link)))
 			begin_read(server, link, false);
 	}
@@ -408,6 +420,7 @@ take_tail(struct server *server, struct agent_link *link,
 		link->wal.answered = message->number;
 	link->wal.tail = message->tail;
 	link->wal.tail_known = true;
+	link->wal.is_no_evidence = message->match != WAL_MATCH_UNKNOWN;
 	link->wal.match = WAL_MATCH_UNKNOWN;
 	plan_comparison(server, link);
 }

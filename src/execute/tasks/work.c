@@ -116,6 +116,17 @@ find_stray(const struct postgres *pg, struct stray_work *stray)
 	return 0;
 }
 
+static int
+kill_stray(const struct postgres *pg, const struct stray_work *stray,
+    char *errmsg)
+{
+	if (guard_kill_stray(&stray->process, KILL_MS, errmsg) != 0)
+		return -1;
+	if (stray->is_restart)
+		(void)file_record_forget(pg->state_dir, errmsg);
+	return 0;
+}
+
 int
 work_run(struct task *task)
 {
@@ -192,8 +203,9 @@ work_run(struct task *task)
 	case TASK_FIND_STRAY:
 		return find_stray(pg, work);
 	case TASK_KILL_STRAY:
-		return guard_kill_stray(&((struct stray_work *)work)->process,
-		    KILL_MS, errmsg);
+		return kill_stray(pg, work, errmsg);
+	case TASK_ACCEPT_FILES:
+		return file_record_forget(pg->state_dir, errmsg);
 	default:
 		return fail(errmsg, "unexpected kind of worker task: %d",
 		    (int)task->kind);

@@ -165,7 +165,7 @@ work_adopt(const struct postgres *pg, const struct adopt_work *adopt,
 	int begun = marker_exists(pg->state_dir, MARKER_ADOPT, errmsg);
 	char why[ERRMSG_MAX];
 
-	if (begun < 0 ||
+	if (begun < 0 || file_record_forget(pg->state_dir, errmsg) != 0 ||
 	    (begun == 0 &&
 		(check(pg, &adopt->state, errmsg) != 0 ||
 		    note(pg, postgres_is_running(pg, NULL), errmsg) != 0)))

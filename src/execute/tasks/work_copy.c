@@ -72,7 +72,9 @@ write_marker(const struct postgres *pg, const char *first, const char *suffix,
 	snprintf(text, sizeof(text), "%s%s%s%s", first,
 	    suffix[0] != '\0' ? ASIDE_LINE : "", suffix,
 	    suffix[0] != '\0' ? "\n" : "");
-	return marker_write(pg->state_dir, MARKER_CLONE, text, errmsg);
+	return marker_write(pg->state_dir, MARKER_CLONE, text, errmsg) != 0 ?
+	    -1 :
+	    file_record_forget(pg->state_dir, errmsg);
 }
 
 /*
@@ -85,7 +87,8 @@ place_stage(const struct postgres *pg, char *errmsg)
 	int whole = stage_is_complete(pg->data_dir, errmsg);
 
 	if (whole == 1 &&
-	    stage_put_in_place(pg->data_dir, NULL, NULL, errmsg) != 0)
+	    (file_record_forget(pg->state_dir, errmsg) != 0 ||
+		stage_put_in_place(pg->data_dir, NULL, NULL, errmsg) != 0))
 		return -1;
 	return whole;
 }

@@ -96,7 +96,8 @@ begin_move(const struct postgres *pg, char *errmsg)
 
 	if (begun != 0)
 		return begun < 0 ? -1 : 0;
-	return postgres_note_alone(pg, errmsg) != 0 ||
+	return file_record_forget(pg->state_dir, errmsg) != 0 ||
+		postgres_note_alone(pg, errmsg) != 0 ||
 		former_slots_note(pg, errmsg) != 0 ?
 	    -1 :
 	    marker_write(pg->state_dir, MARKER_MOVING, "it is being adopted\n",
@@ -217,7 +218,7 @@ work_give_back(const struct postgres *pg, const struct give_work *give,
 	/*
 	 * On a new node that has no owned.conf yet, there is nothing to undo.
 	 */
-	if (moving < 0 ||
+	if (moving < 0 || file_record_forget(pg->state_dir, errmsg) != 0 ||
 	    (ours &&
 		marker_write(pg->state_dir, MARKER_MOVING,
 		    "it is being given back\n", errmsg) != 0) ||

@@ -28,6 +28,7 @@ read_markers(const struct postgres *pg, struct markers_look *found,
 	char text[64] = "";
 
 	if (adopt < 0 ||
+	    file_record_read_doubt(pg, &found->started, errmsg) != 0 ||
 	    marker_read(pg->state_dir, MARKER_RESTORED, text, sizeof(text),
 		errmsg) < 0)
 		return -1;

@@ -61,6 +61,7 @@ work_take_restored(const struct postgres *pg, struct restored_work *work,
 	    restored_prepare(pg, &copy, &turn, errmsg) != 0 ||
 	    marker_write(pg->state_dir, MARKER_CLONE,
 		"a restored copy is put in place\n", errmsg) != 0 ||
+	    file_record_forget(pg->state_dir, errmsg) != 0 ||
 	    restored_put_in_place(pg, &copy, errmsg) != 0 ||
 	    marker_remove(pg->state_dir, MARKER_REWIND, errmsg) != 0 ||
 	    marker_write(pg->state_dir, MARKER_RESTORED, text, errmsg) != 0)

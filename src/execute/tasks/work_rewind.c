@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/texts.h"
+#include "lib/fail.h"
 #include "postgres/postgres_obstacles.h"
 #include "postgres/stage.h"
 #include "work_host_files.h"
@@ -32,6 +33,20 @@ ask_source(const struct postgres *pg, struct rewind_work *rewind, char *errmsg)
 	return 0;
 }
 
+/* A rewind trusts every page that this node's WAL does not mention. */
+static int
+examine_files(const struct postgres *pg, struct rewind_work *rewind,
+    char *errmsg)
+{
+	struct file_verdict found;
+
+	if (!file_record_examine(pg,
+		rewind->has_just_ended ? FILES_SKIP : FILES_EXAMINE, &found))
+		return fail(errmsg, "another server has started meanwhile");
+	rewind->verdict = found;
+	return found.is_unreadable ? fail(errmsg, "%s", found.reason) : 0;
+}
+
 int
 work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
     char *errmsg)
@@ -47,7 +62,8 @@ work_prepare_rewind(const struct postgres *pg, struct rewind_work *rewind,
 		return -1;
 	if (rewind->early)
 		return 0;
-	if (host_files_write_rule(pg, errmsg) != 0)
+	if (examine_files(pg, rewind, errmsg) != 0 ||
+	    host_files_write_rule(pg, errmsg) != 0)
 		return -1;
 	postgres_keep_unarchived(pg, &rewind->keep);
 	if (!rewind->again)
@@ -100,8 +116,9 @@ work_place_stage(const struct postgres *pg, struct stage_work *stage,
 		return -1;
 	stage->whole = whole == 1;
 	if (stage->whole)
-		return stage_put_in_place(pg->data_dir, may_go_on, stage,
-		    errmsg);
+		return file_record_forget(pg->state_dir, errmsg) != 0 ?
+		    -1 :
+		    stage_put_in_place(pg->data_dir, may_go_on, stage, errmsg);
 	if (strstr(text, STAGE_MARK) == NULL &&
 	    !is_as_before(pg, text, errmsg)) {
 		stage->changed = true;

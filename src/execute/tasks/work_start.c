@@ -15,6 +15,7 @@
 #include "configuration/configuration_node.h"
 #include "execute/guard_link.h"
 #include "host/postgres_setting.h"
+#include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
@@ -413,23 +414,14 @@ hold_subscriptions(const struct postgres *pg, bool rolls_back,
 	return held < 0 ? -1 : 0;
 }
 
-int
-work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
+static int
+start_server(const struct postgres *pg, struct start_work *start, char *errmsg)
 {
 	struct arguments argv;
 	struct guard_options options = { 0 };
 	char socket_path[CONF_PATH_MAX + 32];
 	bool standby = start->files.standby;
 
-	if (start->was_stopped && postgres_forget_attempt(pg, errmsg) != 0)
-		log_warning("act", "%s", errmsg);
-	/*
-	 * A server that this agent does not know about could be streaming into
-	 * the files that are about to be changed.
-	 */
-	if (postgres_check_stopped(pg, errmsg) != 0 ||
-	    tablespace_disks_check(pg, errmsg) != 0)
-		return -1;
 	postgres_remove_lost_found(pg);
 	postgres_clear_obstacles(pg);
 	if (start->suspected &&
@@ -485,6 +477,39 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	options.agent = start->page;
 	options.watch_standby_signal = standby;
 	options.watchdog = start->watchdog;
+	options.alive_file = MARKER_PATH(pg->state_dir, MARKER_ALIVE);
 	options.postgres_argv = argv.argv;
 	return guard_start(&options, errmsg);
+}
+
+int
+work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
+{
+	const uint8_t known = start->verdict.doubt.kind;
+	struct file_verdict found, unchanged;
+	int result;
+
+	if (start->was_stopped && postgres_forget_attempt(pg, errmsg) != 0)
+		log_warning("act", "%s", errmsg);
+	/*
+	 * A server that this agent does not know about could be streaming into
+	 * the files that are about to be changed.
+	 */
+	if (postgres_check_stopped(pg, errmsg) != 0 ||
+	    tablespace_disks_check(pg, errmsg) != 0)
+		return -1;
+	if (!file_record_examine(pg,
+		start->has_just_ended ? FILES_SKIP : FILES_EXAMINE, &found))
+		return fail(errmsg, "another server has started meanwhile");
+	start->verdict = found;
+	start->is_refused = found.is_unreadable || found.doubt.kind != known;
+	if (start->is_refused)
+		return 0;
+	if (file_record_begin(pg, &found, errmsg) != 0)
+		return -1;
+	result = start_server(pg, start, errmsg);
+	/* A server that does not start invites people to work on its files. */
+	if (result != 0 || start->blamed)
+		(void)file_record_examine(pg, FILES_ONLY_RECORD, &unchanged);
+	return result;
 }

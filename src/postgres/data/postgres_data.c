@@ -242,6 +242,8 @@ postgres_rewind_child(const struct postgres *pg, const char *program,
 		ARGUMENTS_ADD(args, "-c");
 	if (copy->data_rule != NULL)
 		ARGUMENTS_ADD(args, "-k", copy->data_rule);
+	if (copy->compares)
+		ARGUMENTS_ADD(args, "-C");
 	ARGUMENTS_ADD(args, "-w", PATH_JOIN(pg->state_dir, "rewind.conf"));
 	if (copy->places[0] != '\0')
 		ARGUMENTS_ADD(args, "-P", copy->places);

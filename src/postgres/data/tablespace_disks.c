@@ -132,6 +132,18 @@ is_needed(const struct postgres *pg, const json_t *entry)
 	return !has_temporary;
 }
 
+bool
+tablespace_disks_is_needed(const struct postgres *pg, const char *path)
+{
+	json_t *marker = load_marker(pg);
+	const char *oid = path + strcspn(path, "0123456789");
+	const bool result = is_needed(pg,
+	    json_object_getn(marker, oid, strcspn(oid, "/")));
+
+	json_decref(marker);
+	return result;
+}
+
 int
 tablespace_disks_check(const struct postgres *pg, char *errmsg)
 {

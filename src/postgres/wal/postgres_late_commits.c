@@ -6,6 +6,8 @@
  */
 #include "postgres/postgres_late_commits.h"
 
+#include <sys/stat.h>
+
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "postgres/wal_reader.h"
@@ -14,6 +16,7 @@
 struct commit_count {
 	int64_t after_us;
 	uint64_t commits;
+	lsn_t last_end;
 };
 
 /* A commit whose record is not understood counts. */
@@ -28,9 +31,26 @@ count_commit(struct wal_reader *reader, const struct wal_reader_record *record,
 	if (record->type == RECORD_COMMIT &&
 	    (record->decoded == NULL ||
 		!wal_decode_end(record->decoded, &end) ||
-		end.at_us > count->after_us))
+		end.at_us > count->after_us)) {
 		count->commits++;
+		count->last_end = record->end;
+	}
 	return 0;
+}
+
+static int
+read_commits(struct wal_reader *reader, lsn_t from, struct commit_count *count,
+    char *errmsg)
+{
+	int result;
+
+	reader->visit = count_commit;
+	reader->arg = count;
+	reader->decode_from = WAL_DECODE_NONE;
+	reader->decodes_commits = true;
+	result = wal_reader_run(reader, from, errmsg);
+	reader->arg = NULL;
+	return result;
 }
 
 int
@@ -38,16 +58,43 @@ wal_count_commits(struct wal_reader *reader, lsn_t from, int64_t after_us,
     uint64_t *commits, char *errmsg)
 {
 	struct commit_count count = { .after_us = after_us };
-	int result;
+	const int result = read_commits(reader, from, &count, errmsg);
 
-	reader->visit = count_commit;
-	reader->arg = &count;
-	reader->decode_from = WAL_DECODE_NONE;
-	reader->decodes_commits = true;
-	result = wal_reader_run(reader, from, errmsg);
-	reader->arg = NULL;
 	*commits = count.commits;
 	return result;
+}
+
+/* The WAL has a gap where pg_resetwal has run, so each segment is read alone. */
+lsn_t
+postgres_find_last_commit(const struct postgres *pg,
+    const struct postgres_control *control, int64_t after_us)
+{
+	const char *directory = PATH_JOIN(pg->data_dir, "pg_wal");
+	struct walk walk = directory_walk(directory, "*", NULL);
+	struct commit_count count = { .after_us = after_us };
+	char ignored[ERRMSG_MAX];
+	struct wal_range file;
+	struct stat st;
+
+	walk.order = WALK_DESCENDING;
+	while (walk_next(&walk)) {
+		if (wal_parse_name(walk.name, control->segment_bytes, &file) !=
+			WAL_SEGMENT ||
+		    stat(walk.path, &st) != 0 ||
+		    st.st_mtime < after_us / 1000000)
+			continue;
+		(void)read_commits(&(struct wal_reader){ .directory = directory,
+				       .timeline = file.timeline,
+				       .system_identifier =
+					   control->system_identifier,
+				       .segment_bytes =
+					   (uint32_t)control->segment_bytes,
+				       .to = file.to,
+				       .major = pg->major },
+		    file.from, &count, ignored);
+		walk.result = count.commits > 0;
+	}
+	return count.last_end;
 }
 
 int

@@ -295,34 +295,3 @@ postgres_read_crash_end(const struct postgres *pg,
 		&tail, ignored) == 0)
 		control->crash_end_lsn = tail.end;
 }
-
-/*
- * pg_resetwal begins a new segment with a checkpoint that has no predecessor; see
- * its WriteEmptyXLOG().
- */
-bool
-postgres_wal_was_reset(const struct postgres *pg,
-    const struct postgres_control *control)
-{
-	const uint32_t bytes = (uint32_t)control->segment_bytes;
-	struct {
-		uint32_t length, xid;
-		uint64_t previous;
-	} record = { 0 };
-	int fd;
-
-	if (strcmp(control->state, "shut down") != 0 || bytes == 0 ||
-	    RULE_OFF("reset-noticed"))
-		return false;
-	fd = wal_open_segment(PATH_JOIN(pg->data_dir, "pg_wal"),
-	    wal_segment_at(control->timeline, control->checkpoint_lsn, bytes),
-	    "");
-	if (fd < 0)
-		return false;
-	(void)!pread(fd, &record, sizeof(record),
-	    (off_t)(control->checkpoint_lsn.value % bytes));
-	close(fd);
-	return control->checkpoint_lsn.value % bytes ==
-	    sizeof(struct wal_page_header) &&
-	    record.length != 0 && record.previous == 0;
-}

@@ -1,0 +1,67 @@
+/*
+ * doubt.c - judges the changes to a stopped server's files.
+ *
+ * What a power cut does to files must never count as a change.
+ */
+#include "core/doubt.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/mutant.h"
+
+enum doubt_kind
+doubt_judge(const struct file_evidence *e)
+{
+	const bool is_older = e->has_older_directory &&
+	    !RULE_OFF("older-disk-noticed");
+
+	if (e->is_as_listed)
+		return is_older ? DOUBT_CHANGED : DOUBT_NONE;
+	if (e->has_other_control && !RULE_OFF("run-by-hand-noticed"))
+		return DOUBT_RUN;
+	if (is_older || e->has_written_file ||
+	    (e->has_touched_file && e->has_untouched_neighbor) ||
+	    (e->was_listed && !e->may_lack_writes &&
+		!RULE_OFF("listed-files-compared")))
+		return DOUBT_CHANGED;
+	return e->has_touched_file ? DOUBT_TOUCHED : DOUBT_NONE;
+}
+
+bool
+doubt_is_accepted(const struct state *state, const struct report_doubt *doubt)
+{
+	struct section_row row;
+	char id[16];
+
+	snprintf(id, sizeof(id), "%08x", doubt->id);
+	return section_find(&state->sections, SECTION_DOUBTS, DOUBT_KEY,
+		   &row) &&
+	    strstr(row.value, id) != NULL;
+}
+
+enum doubt_kind
+doubt_of(const struct state *state, const struct report *report)
+{
+	const struct report_doubt *doubt = &report->more.doubt;
+
+	return doubt->kind == DOUBT_NONE || doubt_is_accepted(state, doubt) ?
+	    DOUBT_NONE :
+	    doubt->kind;
+}
+
+bool
+doubt_allows_start(const struct report_doubt *doubt, const struct state *state,
+    const struct order *order, int64_t order_age_ms, bool is_kept)
+{
+	const struct job *job = state_running_job(state, JOB_FAILOVER);
+
+	if (doubt->kind == DOUBT_NONE || RULE_OFF("doubted-stays-down"))
+		return true;
+	if (order->kind != ORDER_SEAL)
+		return order->kind == ORDER_FOLLOW && is_kept &&
+		    lsn_is_known(doubt->last_commit);
+	return order_age_ms >= DOUBT_START_MS &&
+	    (doubt->kind != DOUBT_RUN ||
+		(job != NULL && job->accept_data_loss));
+}
