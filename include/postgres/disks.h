@@ -38,6 +38,7 @@ struct disks {
 	struct local *local;
 	const struct postgres *pg;
 	struct background looks;
+	struct background stamps;	/* see file_record.h */
 	monotime_t asked;
 	struct space space[SPACE_COUNT];
 	struct space_meter meters[SPACE_COUNT];

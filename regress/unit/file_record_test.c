@@ -113,6 +113,9 @@ run_server(enum ending ending)
 		shell("rm data/postmaster.pid");
 	}
 	must(chdir(top));
+	/* A file whose two times are close together counts as written. */
+	if (ending != STOPPED)
+		await_file_time(now_ns() + SECOND / 10);
 	set_alive(now_ns(), ending != POWER_CUT);
 	if (ending != POWER_CUT)
 		must(!file_record_examine(&pg, FILES_ONLY_RECORD, &verdict));

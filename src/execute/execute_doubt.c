@@ -80,14 +80,16 @@ static bool
 is_examination_due(const struct execute *ex)
 {
 	const struct server *server = ex->server;
+	const bool may_change = server->control_known &&
+	    server->control.exists &&
+	    (ex->order.kind == ORDER_PRIMARY || doubt_holds(ex) ||
+		!server->has_examined);
 
 	return !server->guarded && !server->watched.on &&
-	    server->control_known && server->control.exists &&
+	    (may_change || server->files.is_unreadable) &&
 	    !guarded_has_just_ended(server) &&
 	    monotime_diff_ms(ex->local->now, server->control_read) >=
 	    AGAIN_MS + 4 * server->control_read_ms &&
-	    (ex->order.kind == ORDER_PRIMARY || doubt_holds(ex) ||
-		server->files.is_unreadable || !server->has_examined) &&
 	    !RULE_OFF("stopped-is-read-again");
 }
 

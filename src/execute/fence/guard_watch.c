@@ -134,6 +134,8 @@ control_done(struct task *task)
 	    task->errmsg : "");
 	if (work->has_verdict && !server->guarded)
 		guarded_take_verdict(server, &work->files);
+	else if (task->result != 0)
+		server->files.is_unreadable = false;
 	server->has_examined = work->scrutiny != FILES_SKIP;
 	server->control_read = local_clock(server->local);
 	server->control_read_ms = monotime_diff_ms(server->control_read,

@@ -18,7 +18,7 @@
 #include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/log.h"
-#include "postgres/file_record.h"
+#include "postgres/postgres.h"
 #include "postgres/tablespace_disks.h"
 #include "postgres/tablespaces.h"
 
@@ -250,8 +250,6 @@ data_files_look(const struct postgres *pg, struct data_files_look *look)
 		return;
 	data_files_check(pg, &look->catalog, finding);
 	/* The next look tries again. */
-	if (look->seen.running)
-		(void)file_record_stamp(pg, errmsg);
 	if (look->seen.running && !monotime_is_never(look->catalog.read))
 		(void)tablespace_disks_watch(pg, &look->catalog, errmsg);
 	if (finding->kind != DAMAGE_NONE ||

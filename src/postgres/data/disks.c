@@ -17,7 +17,7 @@
 #include "lib/directory.h"
 #include "lib/log.h"
 #include "lib/reserve.h"
-#include "postgres/postgres.h"
+#include "postgres/file_record.h"
 #include "postgres/tablespaces.h"
 
 #define LOOK_MS		2000
@@ -142,6 +142,13 @@ run(void *job, char *errmsg)
 	return 0;
 }
 
+/* This writes, so a disk that hangs here must not hold up the next look. */
+static int
+stamp(void *pg, char *errmsg)
+{
+	return file_record_stamp(pg, errmsg);
+}
+
 /* ---- in the loop ---- */
 
 static void
@@ -219,6 +226,9 @@ begin(struct disks *disks)
 	if (background_try(disks->local->loop, &disks->looks, WORKERS_INSPECT,
 	    run, done, &r, sizeof(r)))
 		disks->asked = disks->local->now;
+	if (disks->files.running)
+		(void)background_try(disks->local->loop, &disks->stamps,
+		    WORKERS_INSPECT, stamp, NULL, &r.pg, sizeof(r.pg));
 }
 
 void

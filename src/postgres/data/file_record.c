@@ -18,6 +18,7 @@
 #include "file_survey.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
+#include "lib/fingerprint.h"
 #include "lib/json_text.h"
 #include "lib/marker.h"
 #include "postgres/control_file.h"
@@ -274,9 +275,9 @@ file_record_stamp(const struct postgres *pg, char *errmsg)
 struct examination {
 	const struct postgres *pg;
 	json_t *record;
-	bool
-	    end_was_missed; /* The guard ran, and did not see the server end. */
-	int64_t alive_ns;   /* the last sign of life */
+	/* The guard ran, and did not see the server end. */
+	bool end_was_missed;
+	int64_t alive_ns; /* the last sign of life */
 	/* These are for struct file_survey, by this host's clock. */
 	int64_t written_after_ns, touched_after_ns;
 	struct file_survey survey;
@@ -429,9 +430,10 @@ describe(const struct examination *exam, const struct postgres_control *control,
 	struct report_doubt *doubt = &verdict->doubt;
 	char *text = verdict->reason;
 	const size_t size = sizeof(verdict->reason);
+	const int64_t times[] = { exam->alive_ns, exam->survey.newest_ns };
 
-	doubt->id = (uint32_t)fnv_add(exam->survey.digest, &exam->alive_ns,
-	    sizeof(exam->alive_ns));
+	doubt->id = (uint32_t)fnv_add(exam->survey.digest, times,
+	    sizeof(times));
 	if (doubt->kind == DOUBT_RUN) {
 		doubt->last_commit = postgres_find_last_commit(exam->pg,
 		    control, exam->alive_ns / 1000);
@@ -490,12 +492,16 @@ examine(struct examination *exam, enum file_scrutiny scrutiny,
 	if (clock_ns(CLOCK_REALTIME) - JUST_ENDED_MS * MS >
 	    exam->written_after_ns)
 		scrutiny = FILES_EXAMINE;
-	/* Whoever needs pg_control reports that it cannot be read. */
-	if (scrutiny == FILES_SKIP ||
-	    postgres_read_control(pg, &control, errmsg) != 0 || !control.exists)
+	if (scrutiny == FILES_SKIP)
+		return 0;
+	if (postgres_read_control(pg, &control, errmsg) != 0)
+		return -1;
+	if (!control.exists)
 		return 0;
 	if (!json_is_object(exam->record)) {
 		verdict->doubt.kind = DOUBT_TOUCHED;
+		verdict->doubt.id = (uint32_t)
+		    fingerprint_file(MARKER_PATH(pg->state_dir, MARKER_FILES));
 		shorten_copy(verdict->reason, sizeof(verdict->reason),
 		    "the agent's record of its files is damaged");
 		return 0;

@@ -15,11 +15,14 @@
 
 /* A link that leads in a circle ends here. */
 #define DEPTH_MAX 2
+/* A rename after a write, or an allocation, can set the two times so far apart. */
+#define ONE_WRITE_NS 100000000
 
 bool
 file_is_touched(const struct stat *st)
 {
-	return timespec_ns(st->st_ctim) != timespec_ns(st->st_mtim);
+	return timespec_ns(st->st_ctim) - ONE_WRITE_NS >
+	    timespec_ns(st->st_mtim);
 }
 
 /* Relations are named like 16384_vm.1, and transactions by hexadecimal digits. */
@@ -49,13 +52,14 @@ note_times(struct file_survey *survey, const char *name, const struct stat *st,
 	const int64_t changed_ns = timespec_ns(st->st_ctim);
 	const bool is_written = written_ns > survey->written_after_ns &&
 	    written_ns > own_ns && written_ns <= survey->now_ns;
-	const bool is_touched = file_is_touched(st) &&
-	    changed_ns > survey->touched_after_ns &&
-	    changed_ns <= survey->now_ns;
+	const bool is_touched = changed_ns != written_ns &&
+	    changed_ns <= survey->now_ns &&
+	    changed_ns > (file_is_touched(st) ? survey->touched_after_ns :
+						survey->written_after_ns);
 
 	survey->has_written |= is_written;
 	survey->has_touched |= is_touched;
-	survey->has_untouched |= !is_touched;
+	survey->has_untouched |= changed_ns <= survey->touched_after_ns;
 	if ((is_written || is_touched) && changed_ns >= survey->newest_ns) {
 		survey->newest_ns = changed_ns;
 		shorten_copy(survey->newest, sizeof(survey->newest), name);
