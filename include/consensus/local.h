@@ -75,6 +75,8 @@ struct wal_link {
 	struct wal_tail sent;
 	monotime_t sent_at;
 	uint64_t sent_epoch;
+	/* The primary had flushed this much at its verdict, if it was running. */
+	struct position verdict_flush;
 	bool verdict_due;
 	/* the primary also has the WAL record that this node sent */
 	bool agreed;

@@ -10,6 +10,7 @@
 #define FAILOVERD_DOUBT_H
 
 #include "core/order.h"
+#include "core/rejoin.h"
 #include "core/report.h"
 #include "core/state.h"
 
@@ -51,6 +52,21 @@ enum doubt_kind doubt_of(const struct state *state,
  */
 bool doubt_allows_start(const struct report_doubt *doubt,
     const struct state *state, const struct order *order, int64_t order_age_ms,
-    bool is_kept);
+    bool conflicts, bool holds_late_commits);
+
+enum doubted_wal {
+	DOUBTED_WAL_UNKNOWN, /* The primary has to be asked again. */
+	DOUBTED_WAL_KEPT,    /* for an operator */
+	DOUBTED_WAL_EXPENDABLE
+};
+
+/*
+ * Tells whether a comparison may overwrite the node's WAL.  is_confirmed says that
+ * the primary has its last record.  flush is the primary's position at that answer,
+ * or 0 if the primary was not running.
+ */
+enum doubted_wal doubt_judge_wal(const struct report_doubt *doubt,
+    const struct state *state, const struct rejoin_wal *wal, bool is_confirmed,
+    struct position flush);
 
 #endif

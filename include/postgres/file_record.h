@@ -18,7 +18,7 @@
 #include "core/doubt.h"
 #include "postgres/postgres.h"
 
-/* For this time after the end of a server, nobody else can have been at work. */
+/* For this time after the end of a server, only pg_control is examined. */
 #define JUST_ENDED_MS 2000
 
 struct file_verdict {

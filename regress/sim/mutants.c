@@ -317,6 +317,8 @@ static const struct {
 	    "files_changed" },
 	{ "doubted-wal-checked", "... once the primary has its WAL",
 	    "standby_run_by_hand" },
+	{ "doubted-wal-confirmed", "... which an unknown verdict does not show",
+	    "doubt_test" },
 	{ "manual-wal-no-evidence", "WAL written by hand stops no primary",
 	    "standby_run_by_hand" },
 	{ "manual-commits-kept", "commits made by hand are not dropped",

@@ -172,6 +172,7 @@ $t->survives('the same without checksums, with an unlogged table' => sub {
 		    60, "$node->{name} to end");
 		ok(by_hand($node, 'pg_checksums', '--disable', '-D',
 		    $node->data_dir), "$node->{name} has no checksums");
+		unlink $node->state_dir . '/markers/files';
 		$node->start;
 		$before = $t->wait_settled;
 	}

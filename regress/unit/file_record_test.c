@@ -213,6 +213,16 @@ test_times(void)
 	set_alive(now_ns() + 3600 * SECOND, true);
 	is_int(examine(), DOUBT_CHANGED, "... and hides none after a stop");
 
+	run_server(STOPPED);
+	shell("echo row >>data/base/5/16384");
+	must(!file_record_examine(&pg, FILES_SKIP, &verdict));
+	is_int(verdict.doubt.kind, DOUBT_NONE,
+	    "a restart does not wait for an examination");
+	await_file_time(now_ns() + SECOND / 10);
+	checkpoint("shut down");
+	must(!file_record_examine(&pg, FILES_SKIP, &verdict));
+	is_int(verdict.doubt.kind, DOUBT_RUN, "... unless pg_control is newer");
+
 	run_server(CRASHED);
 	change_record("digest", json_integer(1));
 	is_int(examine(), DOUBT_NONE, "a power cut may follow a crash");

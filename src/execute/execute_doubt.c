@@ -28,8 +28,8 @@ doubt_stays_down(struct execute *ex)
 	if (!doubt_holds(ex) ||
 	    doubt_allows_start(&ex->server->files.doubt, &ex->local->state,
 		&ex->order, monotime_diff_ms(ex->local->now, ex->order_since),
-		wal_check_has_conflict(ex->server) ||
-		    ex->late.late == LATE_COMMITS_HELD))
+		wal_check_has_conflict(ex->server),
+		ex->late.late == LATE_COMMITS_HELD))
 		return false;
 	execute_result(ex, ORDER_RUNNING, "not starting PostgreSQL: %.200s",
 	    ex->server->files.reason);

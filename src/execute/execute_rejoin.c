@@ -7,7 +7,7 @@
 #include "core/shorten.h"
 #include "rejoin_internal.h"
 
-#define CHECK_AGAIN_MS 50
+#define CHECK_AGAIN_MS 500
 
 struct rejoin_part *
 rejoin_part_new(void)
@@ -112,29 +112,41 @@ rejoin_ask_for_clone(struct execute *ex, const char *why)
 	    asked ? ex->local->conf.node : "");
 }
 
-/*
- * A comparison overwrites the node's WAL, so the running primary must first have
- * had its say.  The node keeps its data if it has records that the primary lacks.
- */
+/* A comparison overwrites the node's WAL, so the primary has its say first. */
 void
 rejoin_check_wal(struct execute *ex, const char *why)
 {
 	struct server *server = ex->server;
 	const struct agent_link *primary = wal_compare_primary_link(server);
-	struct checked_wal *checked = &ex->rejoin->checked;
 	const struct wal_tail *tail = &server->wal.start.tail;
+	struct rejoin_wal end;
 
 	execute_result(ex, ORDER_RUNNING, "%s", why);
-	execute_again(ex, CHECK_AGAIN_MS);
 	if (primary == NULL || local_is_behind(ex->local) ||
-	    server->wal.primary_flush.epoch != ex->order.epoch ||
+	    monotime_before(ex->local->now, ex->rejoin->checked.again_at) ||
 	    wal_check_start(server, &ex->order, false, true) != START_ALLOWED)
 		return;
 	wal_check_started(server);
-	if (!primary->wal.verdict_due)
-		*checked = (struct checked_wal){ ex->run,
-			server->files.doubt.id,
-			{ tail->timeline, tail->begin, tail->end, false } };
+	ex->rejoin->checked.again_at = monotime_add_ms(ex->local->now,
+	    CHECK_AGAIN_MS);
+	if (primary->wal.verdict_due)
+		return;
+	end = (struct rejoin_wal){ tail->timeline, tail->begin, tail->end,
+		false };
+	switch (doubt_judge_wal(&server->files.doubt, &ex->local->state, &end,
+	    primary->wal.agreed, primary->wal.verdict_flush)) {
+	case DOUBTED_WAL_UNKNOWN:
+		break;
+	case DOUBTED_WAL_KEPT:
+		wal_check_conflict(server, end.end,
+		    "the primary cannot confirm the commits that a server has "
+		    "made here since");
+		break;
+	case DOUBTED_WAL_EXPENDABLE:
+		ex->rejoin->checked = (struct checked_wal){ ex->run,
+			server->files.doubt.id, end, monotime_never() };
+		execute_again(ex, 0);
+	}
 }
 
 void

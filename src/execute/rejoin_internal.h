@@ -110,6 +110,7 @@ struct checked_wal {
 	uint64_t run; /* of the order; 0 = there was no check */
 	uint32_t doubt_id;
 	struct rejoin_wal end;
+	monotime_t again_at; /* after a check without a result */
 };
 
 struct rejoin_part {

@@ -27,10 +27,11 @@ present_report(const struct facts *f, const struct member *member)
 	    NULL;
 }
 
+/* Data that conflicts, or is another system's, is kept but of no use. */
 static bool
 has_no_copy(const struct report *report)
 {
-	return report->pg_state == PG_ABSENT ||
+	return report->pg_state == PG_ABSENT || report->plan == REJOIN_REFUSE ||
 	    report->more.copy == COPY_BROKEN;
 }
 
@@ -135,7 +136,8 @@ find_least_doubt(const struct facts *f)
 			continue;
 		if (report == NULL)
 			return DOUBT_NONE;
-		if (has_no_copy(report))
+		if (has_no_copy(report) ||
+		    report->more.health.damage == DAMAGE_REMOVED)
 			continue;
 		if (may_lead(f, member))
 			has[doubt_of(f->state, report)] = true;
@@ -168,6 +170,7 @@ decide_doubts(const struct facts *f, struct decision *d, struct trace *trace)
 		const struct report *report = present_report(f, member);
 
 		if (report == NULL || report->more.doubt.kind == DOUBT_NONE ||
+		    has_no_copy(report) ||
 		    (report->more.doubt.kind > least &&
 			!RULE_OFF("least-doubt-wins")))
 			continue;

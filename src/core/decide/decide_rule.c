@@ -71,12 +71,13 @@ decide_would_be_started(const struct state *state, const struct report *report)
 	    doubt_of(state, report) != DOUBT_NONE;
 }
 
-/* A node with a fault in its WAL hides its position from older coordinators. */
+/* A node with a fault or a doubt hides its position from older coordinators. */
 static bool
 has_position(const struct report *report)
 {
-	return report->has_position || (report->more.wal_state.fault !=
-	    WAL_FAULT_NONE && report->position.epoch != 0);
+	return report->has_position || ((report->more.wal_state.fault !=
+	    WAL_FAULT_NONE || report->more.doubt.kind != DOUBT_NONE) &&
+	    report->position.epoch != 0);
 }
 
 /*

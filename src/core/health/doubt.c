@@ -52,16 +52,42 @@ doubt_of(const struct state *state, const struct report *report)
 
 bool
 doubt_allows_start(const struct report_doubt *doubt, const struct state *state,
-    const struct order *order, int64_t order_age_ms, bool is_kept)
+    const struct order *order, int64_t order_age_ms, bool conflicts,
+    bool holds_late_commits)
 {
 	const struct job *job = state_running_job(state, JOB_FAILOVER);
 
 	if (doubt->kind == DOUBT_NONE || RULE_OFF("doubted-stays-down"))
 		return true;
+	/* pg_resetwal causes a conflict too, but leaves nothing worth reading. */
 	if (order->kind != ORDER_SEAL)
-		return order->kind == ORDER_FOLLOW && is_kept &&
-		    lsn_is_known(doubt->last_commit);
+		return order->kind == ORDER_FOLLOW &&
+		    (holds_late_commits ||
+			(conflicts &&
+			    (doubt->kind != DOUBT_RUN ||
+				lsn_is_known(doubt->last_commit))));
 	return order_age_ms >= DOUBT_START_MS &&
 	    (doubt->kind != DOUBT_RUN ||
 		(job != NULL && job->accept_data_loss));
+}
+
+enum doubted_wal
+doubt_judge_wal(const struct report_doubt *doubt, const struct state *state,
+    const struct rejoin_wal *wal, bool is_confirmed, struct position flush)
+{
+	const struct position end = {
+		rejoin_epoch(state, wal->timeline, wal->begin), wal->end
+	};
+	struct rejoin_found found;
+
+	/* A rewind or a clone has rules of its own for WAL that has diverged. */
+	if (is_confirmed || wal->timeline == 0 ||
+	    rejoin_plan(state, wal, &found) != REJOIN_ATTACH ||
+	    RULE_OFF("doubted-wal-confirmed"))
+		return DOUBTED_WAL_EXPENDABLE;
+	if (flush.epoch == 0 || position_compare(end, flush) > 0)
+		return DOUBTED_WAL_UNKNOWN;
+	/* The primary has recycled that segment. */
+	return lsn_is_known(doubt->last_commit) ? DOUBTED_WAL_KEPT :
+						  DOUBTED_WAL_EXPENDABLE;
 }

@@ -438,7 +438,7 @@ wal_check_fill_report(const struct server *server, struct report *report)
 	else if (wal_memory_went_back(memory, &local->state, end))
 		*wal = (struct report_wal_state){ WAL_FAULT_WENT_BACK, end.lsn,
 			wal_memory_expected(memory, &local->state).lsn };
-	else
+	else if (report->more.doubt.kind == DOUBT_NONE)
 		return;
 	/*
 	 * Leave the WAL position out of the report, so that a coordinator of an

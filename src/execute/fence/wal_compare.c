@@ -433,6 +433,7 @@ take_verdict(struct server *server, struct agent_link *link,
 	    message->tail.crc != link->wal.sent.crc)
 		return;
 	link->wal.verdict_due = false;
+	link->wal.verdict_flush = message->flush;
 	link->wal.agreed = message->match == WAL_MATCH_SAME;
 	if (message->match >= WAL_MATCH_MISSING &&
 	    !RULE_OFF("late-standby-kept"))

@@ -371,6 +371,16 @@ examine_disk(struct examination *exam, const char *name, char *errmsg)
 	return 0;
 }
 
+/* Returns the latest time at which the agent's server can have written pg_control. */
+static int64_t
+control_end_ns(const struct examination *exam)
+{
+	const json_t *stamps = json_object_get(exam->record, "stamps");
+
+	return plus(exam->written_after_ns,
+	    json_number_of(json_object_get(stamps, "global"), "ahead"));
+}
+
 /*
  * No other server has run while the lock file is that of the agent's, and a server
  * that was killed together with its guard cannot have shut down and removed it.
@@ -379,9 +389,7 @@ static bool
 has_other_control(const struct examination *exam,
     const struct postgres_control *control)
 {
-	const json_t *stamps = json_object_get(exam->record, "stamps");
-	const int64_t end_ns = plus(exam->written_after_ns,
-	    json_number_of(json_object_get(stamps, "global"), "ahead"));
+	const int64_t end_ns = control_end_ns(exam);
 	const int64_t known_ns = json_number_of(exam->record, "control");
 	const int64_t control_ns = written_ns(exam->pg, CONTROL_FILE_PATH);
 	const int64_t lock_ns = written_ns(exam->pg, "postmaster.pid");
@@ -477,6 +485,23 @@ store_digest(const struct examination *exam,
 	(void)store(exam->pg, MARKER_FILES, record, ignored);
 }
 
+/* The agent itself may have stood still since the end, and a script is quick. */
+static bool
+has_just_ended(const struct postgres *pg)
+{
+	struct examination exam = { .pg = pg };
+	char ignored[ERRMSG_MAX];
+	bool result;
+
+	(void)load(pg, MARKER_FILES, &exam.record, ignored);
+	find_end(&exam);
+	result = clock_ns(CLOCK_REALTIME) - JUST_ENDED_MS * MS <=
+		exam.written_after_ns &&
+	    written_ns(pg, CONTROL_FILE_PATH) <= control_end_ns(&exam);
+	json_decref(exam.record);
+	return result;
+}
+
 static int
 examine(struct examination *exam, enum file_scrutiny scrutiny,
     struct file_verdict *verdict, char *errmsg)
@@ -488,12 +513,6 @@ examine(struct examination *exam, enum file_scrutiny scrutiny,
 	if (loaded != 0)
 		return loaded < 0 ? -1 : 0;
 	find_end(exam);
-	/* The agent itself may have stood still since the end. */
-	if (clock_ns(CLOCK_REALTIME) - JUST_ENDED_MS * MS >
-	    exam->written_after_ns)
-		scrutiny = FILES_EXAMINE;
-	if (scrutiny == FILES_SKIP)
-		return 0;
 	if (postgres_read_control(pg, &control, errmsg) != 0)
 		return -1;
 	if (!control.exists)
@@ -529,6 +548,8 @@ file_record_examine(const struct postgres *pg, enum file_scrutiny scrutiny,
 	/* pg_upgrade runs servers of its own. */
 	if (marker_exists(pg->state_dir, MARKER_UPGRADE, errmsg) != 0)
 		return true;
+	if (scrutiny != FILES_EXAMINE && !has_just_ended(pg))
+		scrutiny = FILES_EXAMINE;
 	if (scrutiny != FILES_SKIP && postgres_is_running(pg, NULL))
 		return false;
 	result = file_record_read_doubt(pg, verdict, errmsg);
@@ -536,13 +557,11 @@ file_record_examine(const struct postgres *pg, enum file_scrutiny scrutiny,
 	if (result == 0 &&
 	    marker_exists(pg->state_dir, MARKER_CLONE, errmsg) == 0)
 		result = tablespace_disks_check(pg, errmsg);
-	if (result == 0 && verdict->doubt.kind == DOUBT_NONE) {
-		/* A stamp in progress must not hold up a failover. */
-		if (scrutiny != FILES_SKIP)
-			pthread_mutex_lock(&lock);
+	if (result == 0 && verdict->doubt.kind == DOUBT_NONE &&
+	    scrutiny != FILES_SKIP) {
+		pthread_mutex_lock(&lock);
 		result = examine(&exam, scrutiny, verdict, errmsg);
-		if (scrutiny != FILES_SKIP)
-			pthread_mutex_unlock(&lock);
+		pthread_mutex_unlock(&lock);
 		json_decref(exam.record);
 	}
 	if (result != 0) {
