@@ -111,6 +111,9 @@ $t->survives('a standby whose files it may not read' => sub {
 	my $was = incarnation($standby);
 	my $directory = $standby->data_dir . '/pg_xact';
 
+	# After a power cut, the change of mode would cost a comparison.
+	$standby->stop('agent');
+	$t->wait_until(sub { !$standby->pids('agent') }, 60, 'the agent to end');
 	$standby->kill9('host');
 	chmod 0, $directory or die "$directory: $!\n";
 	$standby->boot;

@@ -432,6 +432,7 @@ execute_turn(struct execute *ex)
 {
 	struct step_facts facts;
 	struct order order;
+	char text[TEXT_MAX_LEN + 1];
 	const char *why;
 	enum step step;
 
@@ -477,7 +478,9 @@ execute_turn(struct execute *ex)
 	step = step_next(&facts, &why);
 	if (damaged_awaits_person(ex, &facts)) {
 		step = STEP_WAIT;
-		why = "PostgreSQL is not started, because its data is incomplete";
+		snprintf(text, sizeof(text), "not starting PostgreSQL: %.200s",
+		    ex->server->files.reason);
+		why = text;
 	}
 	if (step != ex->dispatcher->last_step) {
 		log_debug("act", "step: %s%s%s", step_name(step),

@@ -113,7 +113,14 @@ warn_of_doubt(struct assessment *s, const struct member *member,
 {
 	const char *reason = report->more.health.damage_text;
 
-	if (member->id == s->reign->primary_id)
+	if (member->id == s->reign->primary_id &&
+	    lsn_is_known(report->more.doubt.last_commit))
+		status_warn_run(s, FINDING_files_changed, "failoverctl explain",
+		    "%s: %s. No standby takes over without them. If its files "
+		    "were sound, keep them with failoverctl failover %s "
+		    "--accept-data-loss; leave the name out to drop them",
+		    member->name, reason, member->name);
+	else if (member->id == s->reign->primary_id)
 		status_warn_run(s, FINDING_files_changed, "failoverctl explain",
 		    "%s: %s. It serves nobody, and a sound node takes over "
 		    "once "

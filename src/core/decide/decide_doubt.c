@@ -93,18 +93,44 @@ decide_why_doubt_not_counted(const struct facts *f,
 	return NULL;
 }
 
-/* Only a person can tell whether they were written on sound files. */
-bool
-decide_would_drop_manual_commits(const struct facts *f, struct position reach,
-    struct trace *trace)
+/* Until it is started, it can only be assumed to have all that its standbys have. */
+void
+decide_place_named_primary(const struct facts *f, struct sealed_node *q,
+    uint32_t count)
 {
-	const struct position wanted = { f->reign->epoch,
-		f->primary != NULL ? f->primary->report.more.doubt.last_commit :
-				     (lsn_t){ 0 } };
+	for (uint32_t i = 0; i < count; i++) {
+		if (q[i].member_id != f->named_id || !q[i].was_primary ||
+		    doubt_of(f->state,
+			&view_of(f->in->view, f->named_id)->report) ==
+			DOUBT_NONE)
+			continue;
+		for (uint32_t k = 0; k < count; k++)
+			if (position_compare(q[k].position, q[i].position) > 0)
+				q[i].position = q[k].position;
+	}
+}
 
-	if (!lsn_is_known(wanted.lsn) || f->accept_loss ||
-	    doubt_of(f->state, &f->primary->report) == DOUBT_NONE ||
-	    position_compare(reach, wanted) >= 0 ||
+/*
+ * Only a person can tell whether they were written on sound files.  One who names
+ * the primary wants to keep them.
+ */
+bool
+decide_would_drop_manual_commits(const struct facts *f,
+    const struct ruling *ruling, struct trace *trace)
+{
+	const uint32_t id = f->reign->primary_id;
+	const struct position reach = ruling->source_id != 0 ?
+	    ruling->reach :
+	    ruling->best.position;
+
+	if (f->primary == NULL || ruling->best.member_id == id ||
+	    doubt_of(f->state, &f->primary->report) != DOUBT_RUN ||
+	    (f->accept_loss && f->named_id != id))
+		return false;
+	if (!lsn_is_known(f->primary->report.more.doubt.last_commit) ||
+	    position_compare(reach,
+		(struct position){ f->reign->epoch,
+		    f->primary->report.more.doubt.last_commit }) >= 0 ||
 	    RULE_OFF("manual-commits-kept"))
 		return false;
 	trace_add(trace,

@@ -200,18 +200,6 @@ bool	decide_awaits_collations(const struct facts *f,
 /* Under a seal: is f->named_id still awaited before another is promoted? */
 bool	decide_awaits_named(const struct facts *f);
 
-/* ---- decide_doubt.c ---- */
-/* Returns true if an operator's order lets this node in doubt be promoted. */
-bool	decide_doubted_is_last_resort(const struct facts *f,
-	    const struct member *doubted);
-/* Returns NULL unless a doubt keeps the reporting member's WAL from counting. */
-const char *decide_why_doubt_not_counted(const struct facts *f,
-	    const struct member *doubted);
-/* Returns true if a primary that begins at reach would lack such commits. */
-bool	decide_would_drop_manual_commits(const struct facts *f,
-	    struct position reach, struct trace *trace);
-decide_row_fn decide_doubts;
-
 /* ---- decide_level.c ---- */
 /* Proposes that level, unless some agent does not understand it. */
 bool	decide_raise_level(const struct facts *f, struct decision *d,
@@ -339,5 +327,20 @@ void	decide_command(const struct facts *f, struct decision *d,
 
 /* As many lines of the trace as fit, and its last one. */
 void	decide_copy_trace(char *text, size_t size, const struct trace *trace);
+
+/* ---- decide_doubt.c ---- */
+/* Returns true if an operator's order lets this node in doubt be promoted. */
+bool	decide_doubted_is_last_resort(const struct facts *f,
+	    const struct member *doubted);
+/* Returns NULL unless a doubt keeps the reporting member's WAL from counting. */
+const char *decide_why_doubt_not_counted(const struct facts *f,
+	    const struct member *doubted);
+/* Returns true if the winner would lack commits made by hand on the primary. */
+bool	decide_would_drop_manual_commits(const struct facts *f,
+	    const struct ruling *ruling, struct trace *trace);
+/* Gives a primary in doubt that an operator has named its likely position. */
+void	decide_place_named_primary(const struct facts *f, struct sealed_node *q,
+	    uint32_t count);
+decide_row_fn decide_doubts;
 
 #endif

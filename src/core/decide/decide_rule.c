@@ -293,6 +293,8 @@ decide_collect_sealed(const struct facts *f, bool likely,
 		    q[count].position));
 		count++;
 	}
+	if (likely)
+		decide_place_named_primary(f, q, count);
 	return count;
 }
 
@@ -899,9 +901,8 @@ decide_rule(const struct facts *f, bool likely, struct ruling *ruling,
 	} else
 		kind = durable ? find_winner(f, &q, ruling, trace) :
 		    RULING_REFUSED;
-	if (kind != RULING_REFUSED && decide_would_drop_manual_commits(f,
-	    kind == RULING_FETCH ? ruling->reach : ruling->best.position,
-	    trace)) {
+	if (kind != RULING_REFUSED &&
+	    decide_would_drop_manual_commits(f, ruling, trace)) {
 		kind = RULING_REFUSED;
 		durable = false;
 	}

@@ -10,6 +10,7 @@
 #include "core/copies.h"
 #include "core/corruption.h"
 #include "core/damage.h"
+#include "core/doubt.h"
 #include "core/forecast_change.h"
 #include "core/late_commits.h"
 #include "core/primary_health.h"
@@ -136,12 +137,14 @@ node_judge_named(const struct decide_input *in, const struct member *member,
 {
 	const char *hint = "Run failoverctl status to list the nodes.";
 	const char *node = member->name;
+	const struct report *report = report_of(in, member->id);
 
 	if (!member->has_data)
 		return verdict_refuse(verdict, hint, "%s %s", node,
 		    member_why_no_data(member));
 	if (state_reign(in->state)->primary_id == member->id &&
-	    state_phase(in->state) == REIGN_OPEN)
+	    state_phase(in->state) == REIGN_OPEN &&
+	    (report == NULL || doubt_of(in->state, report) == DOUBT_NONE))
 		return verdict_refuse(verdict, hint,
 		    "%s is already the primary", node);
 	if (member->phase != MEMBER_READY)
