@@ -240,19 +240,30 @@ case 'the sound node never comes back in time' => sub {
 	return 1;
 };
 
-is(logged(qr/is cloned again/), 0, 'no node was cloned so far');
-
 case 'pg_resetwal on a standby' => sub {
-	my ($primary, $standby) = @_;
-	my $before = $t->agreed;
+	my (undef, $standby) = @_;
 
 	power_off;
 	shell($standby, 'rm data/postmaster.pid; pg_resetwal -f data');
 	$_->boot for reverse @_;
+	return 1;
+};
+
+is(logged(qr/is cloned again/), 0, 'no node was cloned so far');
+
+case 'a standby has written WAL of its own' => sub {
+	my (undef, $standby) = @_;
+	my $before = $t->agreed;
+
+	power_off;
+	shell($standby, 'rm data/postmaster.pid data/standby.signal; pg_resetwal -f data; ' .
+	    'echo CHECKPOINT | postgres --single -D data postgres');
+	$_->boot for reverse @_;
 	ok($t->wait_finding('wal_conflict'), 'the standby keeps its WAL');
 	is_warned($standby, qr/pg_resetwal/);
 	is_deeply([ $standby->pids('postmaster') ], [], '... and serves nobody');
-	is($primary->answer('SELECT pg_is_in_recovery()'), 'f', 'the primary goes on');
+	ok($t->wait_fresh_status(sub { $_[0]{health} eq 'degraded' && $_[0]{writes}{possible} },
+	    60, 'commits'), 'the primary goes on');
 	my ($exit, $out, $err) = $t->ctl('reclone', $standby->name, '--yes');
 	is($exit, 0, 'the standby is cloned again') or diag($out, $err);
 	$t->wait_whole;

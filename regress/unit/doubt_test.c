@@ -34,7 +34,8 @@ test_start(void)
 	ok(starts(&touched, ORDER_FOLLOW, 0, true) &&
 		starts(&written, ORDER_FOLLOW, 0, true),
 	    "commits that the primary lacks can be read");
-	ok(!starts(&reset, ORDER_FOLLOW, 0, true), "pg_resetwal has made none");
+	ok(!starts(&reset, ORDER_FOLLOW, 0, true),
+	    "a run without commits leaves nothing to read");
 	ok(doubt_allows_start(&reset, &w.state,
 	       &(struct order){ .kind = ORDER_FOLLOW }, 0, false, true),
 	    "late commits can always be read");

@@ -59,7 +59,7 @@ doubt_allows_start(const struct report_doubt *doubt, const struct state *state,
 
 	if (doubt->kind == DOUBT_NONE || RULE_OFF("doubted-stays-down"))
 		return true;
-	/* pg_resetwal causes a conflict too, but leaves nothing worth reading. */
+	/* A run by hand without a commit leaves nothing worth reading. */
 	if (order->kind != ORDER_SEAL)
 		return order->kind == ORDER_FOLLOW &&
 		    (holds_late_commits ||
@@ -81,13 +81,13 @@ doubt_judge_wal(const struct report_doubt *doubt, const struct state *state,
 	struct rejoin_found found;
 
 	/* A rewind or a clone has rules of its own for WAL that has diverged. */
-	if (is_confirmed || wal->timeline == 0 ||
-	    rejoin_plan(state, wal, &found) != REJOIN_ATTACH ||
-	    RULE_OFF("doubted-wal-confirmed"))
+	if (is_confirmed || RULE_OFF("doubted-wal-confirmed") ||
+	    (wal->timeline != 0 &&
+		rejoin_plan(state, wal, &found) != REJOIN_ATTACH))
 		return DOUBTED_WAL_EXPENDABLE;
 	if (flush.epoch == 0 || position_compare(end, flush) > 0)
 		return DOUBTED_WAL_UNKNOWN;
-	/* The primary has recycled that segment. */
+	/* The primary has recycled that segment, or this node has no record left. */
 	return lsn_is_known(doubt->last_commit) ? DOUBTED_WAL_KEPT :
 						  DOUBTED_WAL_EXPENDABLE;
 }
