@@ -192,6 +192,9 @@ sub change_while_off
 	    'generate_series(1001, ' . SabotageTest::ORDERS . ') n' ]);
 	$t->shut_down if $case->{action} eq 'stopped';
 	$t->power_off($t->nodes);
+	# No host boots within the second in which a write may still be the server's.
+	my $off = FailoverdTest::now();
+	$t->wait_until(sub { FailoverdTest::now() > $off + 1.2 }, 10, 'the boot');
 	$shell->($case->{what});
 	$t->boot($_) for $t->nodes;
 	return any_of();

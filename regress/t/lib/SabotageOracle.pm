@@ -307,6 +307,11 @@ sub prove
 		    $t->as_client($t->primary_node, 'SELECT n FROM ledger') };
 	}
 	$self->new_client_commits(15, 'at once');
+	# The failover and the rewind that follow can hide outdated files.
+	for my $node ($self->{case}{means} eq 'off' ? $t->nodes : ()) {
+		$self->within(0, $node->name . ' lacks rows',
+		    sub { has_rows($t->as_client($node, ROWS)) });
+	}
 	$self->within(0, 'the last backup does not restore',
 	    sub { has_rows($t->in_last_backup(ROWS)) });
 	$self->say('a new client commits, and the last backup restores');
