@@ -108,7 +108,7 @@ struct start_work {
 	struct configuration_id configuration; /* installed before the start */
 	/* the previous server ended because it was asked to */
 	bool was_stopped;
-	bool has_just_ended;
+	bool knows_files; /* They were the agent's a moment ago. */
 	bool drops_slots; /* for logical_remove_all() */
 	/* for logical_fetch(); the epoch is 0 unless it follows a primary */
 	uint64_t slots_epoch;

@@ -28,7 +28,7 @@ struct file_verdict {
 	char reason[TEXT_MAX_LEN + 1]; /* for either */
 };
 
-/* The last two need the caller to have seen the server end just now. */
+/* For the last two, the caller has just seen the end, or examined the files. */
 enum file_scrutiny {
 	FILES_EXAMINE,
 	FILES_ONLY_RECORD, /* for a later examination */

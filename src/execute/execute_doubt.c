@@ -36,6 +36,20 @@ doubt_stays_down(struct execute *ex)
 	return true;
 }
 
+/* Between two attempts, somebody is likely to be at work on the files. */
+bool
+doubt_is_ruled_out(const struct execute *ex)
+{
+	const struct server *server = ex->server;
+	const bool is_first_start = monotime_is_never(server->gone_at) &&
+	    monotime_is_never(ex->start->start_failed);
+
+	return guarded_has_just_ended(server) ||
+	    (is_first_start && server->has_examined && !doubt_holds(ex) &&
+		monotime_diff_ms(ex->local->now, server->control_read) <
+		    AGAIN_MS);
+}
+
 static void
 accepted(struct work *work)
 {

@@ -377,7 +377,7 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	start->suspected = standby && relapse_is_suspected(ex);
 	start->log_from = ex->start->relapse.log_from;
 	start->was_stopped = ex->server->was_stopped;
-	start->has_just_ended = guarded_has_just_ended(ex->server);
+	start->knows_files = doubt_is_ruled_out(ex);
 	start->verdict = ex->server->files;
 	if (ex->order.kind == ORDER_FOLLOW && upstream_id != 0) {
 		start->slots_epoch = ex->order.epoch;

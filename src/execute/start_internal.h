@@ -109,6 +109,8 @@ bool damaged_stays_down(struct execute *ex);
 /* ---- execute_doubt.c ---- */
 /* Returns true, and says why, if a doubt forbids a start under this order. */
 bool doubt_stays_down(struct execute *ex);
+/* Returns true if a start need not examine the files. */
+bool doubt_is_ruled_out(const struct execute *ex);
 void doubt_fill_report(const struct execute *ex, struct report *report);
 
 #endif

@@ -499,7 +499,7 @@ work_start(const struct postgres *pg, struct start_work *start, char *errmsg)
 	    tablespace_disks_check(pg, errmsg) != 0)
 		return -1;
 	if (!file_record_examine(pg,
-		start->has_just_ended ? FILES_SKIP : FILES_EXAMINE, &found))
+		start->knows_files ? FILES_SKIP : FILES_EXAMINE, &found))
 		return fail(errmsg, "another server has started meanwhile");
 	start->verdict = found;
 	start->is_refused = found.is_unreadable || found.doubt.kind != known;

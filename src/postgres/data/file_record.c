@@ -487,17 +487,21 @@ store_digest(const struct examination *exam,
 
 /* The agent itself may have stood still since the end, and a script is quick. */
 static bool
-has_just_ended(const struct postgres *pg)
+seems_unchanged(const struct postgres *pg)
 {
+	const int64_t control_ns = written_ns(pg, CONTROL_FILE_PATH);
 	struct examination exam = { .pg = pg };
 	char ignored[ERRMSG_MAX];
 	bool result;
 
 	(void)load(pg, MARKER_FILES, &exam.record, ignored);
 	find_end(&exam);
-	result = clock_ns(CLOCK_REALTIME) - JUST_ENDED_MS * MS <=
-		exam.written_after_ns &&
-	    written_ns(pg, CONTROL_FILE_PATH) <= control_end_ns(&exam);
+	if (json_object_get(exam.record, "digest") != NULL)
+		result = control_ns == json_number_of(exam.record, "control");
+	else
+		result = control_ns <= control_end_ns(&exam) &&
+		    clock_ns(CLOCK_REALTIME) - JUST_ENDED_MS * MS <=
+			exam.written_after_ns;
 	json_decref(exam.record);
 	return result;
 }
@@ -548,7 +552,7 @@ file_record_examine(const struct postgres *pg, enum file_scrutiny scrutiny,
 	/* pg_upgrade runs servers of its own. */
 	if (marker_exists(pg->state_dir, MARKER_UPGRADE, errmsg) != 0)
 		return true;
-	if (scrutiny != FILES_EXAMINE && !has_just_ended(pg))
+	if (scrutiny != FILES_EXAMINE && !seems_unchanged(pg))
 		scrutiny = FILES_EXAMINE;
 	if (scrutiny != FILES_SKIP && postgres_is_running(pg, NULL))
 		return false;
