@@ -325,6 +325,8 @@ static const struct {
 	    "commits_by_hand" },
 	{ "sound-node-awaited", "changed files are accepted only if all are",
 	    "sound_node_away" },
+	{ "least-doubt-first", "an accepted loss takes the least changed node",
+	    "changed_loss_accepted" },
 	{ "least-doubt-wins", "... and only the least changed ones",
 	    "all_changed" },
 	{ "tablespace-mounted", "an empty tablespace prevents a start",

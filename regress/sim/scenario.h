@@ -114,6 +114,7 @@
 	X(boot_without_disk) X(changed_while_stopped) X(files_changed) \
 	X(two_changed) X(sound_node_away) X(all_changed) X(commits_by_hand) \
 	X(standby_run_by_hand) X(sound_node_barred) \
+	X(changed_loss_accepted) \
 	X(setting_reset)						\
 	/* scenario_corruption.c */					\
 	X(corrupt_standby) X(corrupt_primary) X(other_collation)	\

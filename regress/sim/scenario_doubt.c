@@ -192,6 +192,25 @@ scenario_all_changed(void)
 	sweep(2, all_changed_at);
 }
 
+/* The sound node is away, and pg_resetwal has given the primary the most WAL. */
+void
+scenario_changed_loss_accepted(void)
+{
+	begin(DURABILITY_REQUIRED);
+	cut_power();
+	old->pgdisk.flushed = wal_append(old->pgdisk.flushed,
+	    old->pgdisk.timeline, 50000000, 0, 0);
+	change(old, DOUBT_RUN);
+	change(first, DOUBT_TOUCHED);
+	boot_all_but(second);
+	run_ms(10000);
+	order_lossy_failover();
+	run_ms(20000);
+	expect(primary() == first, "the least changed node takes over");
+	boot_all_but(NULL);
+	end_mended();
+}
+
 /* The primary was run by hand, with commits that no standby has. */
 void
 scenario_commits_by_hand(void)

@@ -48,15 +48,23 @@ bool
 decide_doubted_is_last_resort(const struct facts *f,
     const struct member *doubted)
 {
+	const enum doubt_kind own = doubt_of(f->state,
+	    &view_of(f->in->view, doubted->id)->report);
+
 	if (!f->accept_loss || f->named_id != 0)
 		return f->accept_loss && f->named_id == doubted->id;
 	for (uint32_t i = 0; i < f->state->member_count; i++) {
 		const struct member *member = &f->state->members[i];
 		const struct report *report = present_report(f, member);
 
-		if (report != NULL && holds_copy(member) &&
-		    may_lead(f, member) && !has_no_copy(report) &&
-		    !damage_is_reported(report))
+		if (report == NULL || !holds_copy(member) ||
+		    !may_lead(f, member) || has_no_copy(report))
+			continue;
+		/* pg_resetwal would win by the position that it has made up. */
+		if (report->more.doubt.kind == DOUBT_NONE ?
+			!damage_is_reported(report) :
+			doubt_of(f->state, report) < own &&
+			    !RULE_OFF("least-doubt-first"))
 			return false;
 	}
 	return true;
@@ -134,9 +142,8 @@ decide_would_drop_manual_commits(const struct facts *f,
 	    RULE_OFF("manual-commits-kept"))
 		return false;
 	trace_add(trace,
-	    "a server that was started by hand on %s has commits that the "
-	    "other "
-	    "nodes lack -> refused",
+	    "a server that was started by hand on %s has commits that "
+	    "the other nodes lack -> refused",
 	    f->reign->name);
 	return true;
 }
