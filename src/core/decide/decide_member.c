@@ -623,7 +623,8 @@ reclone_member(const struct facts *f, struct decision *d,
 	}
 	trace_add(trace, "%s cannot rejoin by itself -> clone it again",
 	    member->name);
-	word_reclone(event, damage_is_reported(report) ?
+	word_reclone(event, damage_is_reported(report) &&
+	    report->more.doubt.kind == DOUBT_NONE ?
 	    report->more.health.damage_text :
 	    lacks != NULL ? lacks : report->order_result != ORDER_FAILED &&
 	    report->more.remedy.trouble != TROUBLE_NONE ?
