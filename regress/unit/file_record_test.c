@@ -255,6 +255,11 @@ test_life_of_doubt(void)
 	shell("rm -r " SPACE);
 	ok(examine() == DOUBT_NONE && verdict.is_unreadable,
 	    "a missing disk is awaited");
+
+	run_server(STOPPED);
+	shell("rm -r state/markers && ln -s markers state/markers");
+	ok(examine() == DOUBT_NONE && verdict.is_unreadable,
+	    "a record that cannot be read is awaited");
 }
 
 static void

@@ -550,7 +550,7 @@ file_record_examine(const struct postgres *pg, enum file_scrutiny scrutiny,
 
 	*verdict = (struct file_verdict){ 0 };
 	/* pg_upgrade runs servers of its own. */
-	if (marker_exists(pg->state_dir, MARKER_UPGRADE, errmsg) != 0)
+	if (marker_exists(pg->state_dir, MARKER_UPGRADE, errmsg) == 1)
 		return true;
 	if (scrutiny != FILES_EXAMINE && !seems_unchanged(pg))
 		scrutiny = FILES_EXAMINE;
