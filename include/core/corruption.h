@@ -30,10 +30,23 @@ int64_t corruption_in_backup(const struct state *state, const char *node,
     const char **text);
 /*
  * Returns true if no node may be cloned from the source, because it has corrupt
- * pages and another node has none.  *sound is then that node.
+ * pages, and another node has none or has one of them intact.  *sound is then that
+ * node.
  */
 bool corruption_refuses_copy(const struct state *state, const struct view *view,
     monotime_t now, uint32_t source_id, const struct member **sound);
+
+/* Returns true if the other member has a page intact that is corrupt on this one. */
+bool corruption_has_better(const struct report *report, uint32_t other_id);
+/*
+ * Returns true if a standby with corrupt pages can be overwritten without a loss:
+ * the primary has read its own pages since, and has lost none that the standby has.
+ */
+bool corruption_may_overwrite(const struct report *primary,
+    const struct report *standby);
+/* Returns true if the member has not been compared with some node's last read. */
+bool corruption_is_to_compare(const struct state *state,
+    const struct view *view, monotime_t now, const struct member *member);
 
 /* Returns true while other work has a better claim to the disks. */
 bool corruption_read_must_wait(const struct state *state);
@@ -46,7 +59,8 @@ struct page_turn {
 
 /*
  * Tells which node is to read its pages next.  Scheduled reads take turns.  After
- * a finding the others read at once, because the repair needs a sound node.
+ * a finding or a power cut, the others read at once, because the comparison and the
+ * repair need their pages.
  */
 struct page_turn corruption_next_reader(const struct state *state,
     const struct view *view, monotime_t now, int64_t now_us, int32_t zone_s);

@@ -497,13 +497,29 @@ struct report_integrity {
 	bool only_indexes;	/* have the corrupt pages */
 	int64_t asked_us;	/* Reads that were due until then have begun. */
 	int64_t verified_us;	/* when the last complete read ended */
-	int64_t found_us;	/* when a corrupt page was last added */
+	int64_t found_us;	/* The others are to read if they have not since. */
 	char text[TEXT_MAX_LEN + 1];	/* which pages are corrupt */
 	bool sorts_otherwise;	/* than an index was built with */
 	/* The lowest and highest file numbers of indexes on text; 0 = none. */
 	uint32_t first_index_file, last_index_file;
 	uint64_t index_epoch;	/* in which they were seen; 0 = not known */
 	char index_database[64];	/* of the lowest */
+};
+
+/* What the comparison with the other nodes' pages has shown; see page_compare.h. */
+struct report_comparison {
+	int64_t list_us;	/* when its list of pages was completed; 0 = none */
+	char gap[TEXT_MAX_LEN + 1];	/* why a comparison failed, or "" */
+	/* Its page may be the right one after all, so only a person repairs it. */
+	bool is_disputed;
+	bool has_refused_copy;	/* Its last clone has met a corrupt page. */
+	uint32_t count;
+	struct peer_pages {
+		uint32_t member_id;
+		/* It has a good version of a page that is corrupt here. */
+		bool has_better;
+		int64_t list_us;	/* of its list that was compared, or 0 */
+	} peers[MEMBERS_MAX];
 };
 
 /* Whether a standby's host has the collation versions of the primary's host. */
@@ -597,7 +613,8 @@ struct report_window {
 	X(32, window)							\
 	X(33, sorting)							\
 	X(34, tls)							\
-	X(35, doubt)
+	X(35, doubt)							\
+	X(36, comparison)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

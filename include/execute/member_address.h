@@ -8,6 +8,7 @@
 #define FAILOVERD_MEMBER_ADDRESS_H
 
 #include "execute/server.h"
+#include "postgres/postgres_conninfo.h"
 
 /* Gives the host of the member's PostgreSQL, or that of a witness's agent. */
 bool member_address_host(const struct member *member,
@@ -28,6 +29,9 @@ const char *member_address_numeric(const struct server *server,
  */
 bool member_address_is_taken(const struct server *server,
     const struct member *member);
+/* Gives the way to the member's PostgreSQL as REPLICATION_ROLE, or "". */
+void member_address_conninfo(const struct server *server,
+    const struct member *member, char conninfo[POSTGRES_CONNINFO_MAX]);
 /* Returns true while the others take this node's PostgreSQL for another member's. */
 bool member_address_is_mistaken(const struct local *local);
 

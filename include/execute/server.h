@@ -127,6 +127,7 @@ struct server {
 
 	/* A copy from this member has met a corrupt page; see page_watch.h. */
 	uint32_t corrupt_source_id;
+	bool has_refused_copy; /* The last clone has failed for that reason. */
 
 	bool trying_upgrade; /* a dry run or a rehearsal is running */
 

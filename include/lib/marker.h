@@ -35,9 +35,10 @@
 #define MARKER_UPGRADE	   "upgrade"	      /* see upgrade_marker.h */
 
 /* These are described in file_record.h. */
-#define MARKER_ALIVE "server-alive"
-#define MARKER_DOUBT "files-changed"
-#define MARKER_FILES "files"
+#define MARKER_ALIVE	"server-alive"
+#define MARKER_DOUBT	"files-changed"
+#define MARKER_FILES	"files"
+#define MARKER_UNPROVED "files-unproved"
 
 /* These hold names of logical slots; see logical_slots.h. */
 #define MARKER_SLOT_NAMES  "logical-slots" /* those of the primary */

@@ -9,6 +9,10 @@
  * else's.  Once the agent has examined the stopped server, the record also has a
  * digest of the files, which depends on no clock.
  *
+ * Times cannot show a write that a disk has lost, so a power cut leaves
+ * MARKER_UNPROVED, as do changed files that are accepted.  The nodes then compare
+ * their pages; see page_record.h.
+ *
  * Files without a record are trusted.  All functions block, and return -1 with
  * errmsg on failure.  [worker]
  */
@@ -49,6 +53,8 @@ int file_record_read_doubt(const struct postgres *pg,
     struct file_verdict *verdict, char *errmsg);
 /* Must be called every few seconds while the server runs. */
 int file_record_stamp(const struct postgres *pg, char *errmsg);
+/* Trusts files that somebody else may have changed, until they are compared. */
+int file_record_accept(const char *state_dir, char *errmsg);
 /* Must be called before failoverd itself replaces or converts the files. */
 int file_record_forget(const char *state_dir, char *errmsg);
 

@@ -3,7 +3,8 @@
  * relations that finds them.  MARKER_PAGES keeps both across restarts.
  *
  * A page counts as corrupt once it has failed in PAGE_STRIKES rounds in a row.
- * It leaves the record only when the rest of its file verifies or is gone.
+ * It leaves the record only when the rest of its file verifies or is gone.  The read
+ * also writes the list with which page_compare.h finds pages that are lost.
  */
 #ifndef FAILOVERD_PAGE_RECORD_H
 #define FAILOVERD_PAGE_RECORD_H
@@ -11,8 +12,9 @@
 #include <jansson.h>
 
 #include "core/report.h"
-#include "postgres/page_scan.h"
+#include "postgres/page_list.h"
 #include "postgres/postgres.h"
+#include "postgres/postgres_conninfo.h"
 
 #define PAGE_STRIKES   3
 #define PAGE_FILES_MAX 16
@@ -24,6 +26,18 @@ struct bad_page {
 	bool is_index;
 	bool is_lost; /* A file of the relation is missing or cut short. */
 	char relation[200]; /* "table public.t in database shop", or "" */
+
+	/* If the page is valid, but another node has it with this newer LSN: */
+	lsn_t wanted;
+	char peer[NAME_MAX_LEN + 1];
+	bool is_zeroed;
+	/* A third node that has this node's version, if either may be right. */
+	char ally[NAME_MAX_LEN + 1];
+	/* These are of the last look at the other nodes. */
+	enum page_result verdict;
+	bool
+	    is_related; /* The newer page is certainly a version of this one. */
+	const struct page_peer *twin; /* has this very version */
 };
 
 /* The reasons for a read, weakest first. */
@@ -45,10 +59,25 @@ struct page_record { /* all zero at first */
 	json_int_t unsearched_us;
 	char unsearched[ERRMSG_MAX];
 	struct page_place next;
+	json_int_t list_bytes;	   /* -1 if the list could not be written */
+	char unlisted[ERRMSG_MAX]; /* why there is no list */
+	/* The node's WAL position at some time since the list was completed. */
+	lsn_t listed_at;
+	int64_t since_us; /* when the newest read began that it has a list of */
+	bool wants_comparison;
+	struct report_comparison comparison;
 	size_t count;
 	struct bad_page pages[PAGE_FILES_MAX];
 	struct walk walk;
 	uint64_t saved_hash;
+};
+
+/* Another data node. */
+struct page_peer {
+	uint32_t member_id;
+	bool is_delayed;
+	char name[NAME_MAX_LEN + 1];
+	char conninfo[POSTGRES_CONNINFO_MAX];
 };
 
 /* What one round is told.  Without a format, it only loads the record. */
@@ -60,15 +89,24 @@ struct page_round {
 	int64_t backup_us;  /* when a backup last found corrupt pages here */
 	int wanted;	    /* enum page_read */
 	int64_t asked_us;
-	bool rechecks;	/* The listed pages are to be read again. */
-	int64_t budget; /* bytes for the present read */
+	bool rechecks;	   /* The listed pages are to be read again. */
+	bool is_scheduled; /* Without a schedule, no read is routine. */
+	bool compares;	   /* once the present read has ended */
+	int64_t budget;	   /* bytes for the present read */
+
+	uint64_t system_identifier;
+	uint32_t timeline, peer_count;
+	const struct page_peer *peers;
+	const char *password; /* of REPLICATION_ROLE */
 };
 
 /* Returns 0, or -1 with errmsg.  [worker] */
 int page_record_advance(struct page_record *record, const struct postgres *pg,
     const struct page_round *round, char *errmsg);
+/* Lists a page for its first strike. */
+void page_record_note(struct page_record *record, const struct bad_page *page);
 /* Fills in the fields about pages.  With PAGES_SOUND, a text says what is unknown. */
 void page_record_report(const struct page_record *record,
-    struct report_integrity *part);
+    struct report_integrity *part, struct report_comparison *comparison);
 
 #endif

@@ -11,6 +11,8 @@
 #include "lib/directory.h"
 
 #define PAGE_BYTES_MAX 32768
+#define PAGE_LSNS_MAX  4096
+#define PAGE_ABSENT    (-2) /* There is no such file. */
 
 struct page_format {
 	uint32_t bytes, per_file;
@@ -22,9 +24,28 @@ struct page_place {
 	uint32_t block; /* within that file */
 };
 
-/* Judges a page as PostgreSQL does, so a page of zeroes is sound. */
+/* Returns true for the files that hold a table's or an index's own pages. */
+bool page_is_in_main_fork(const char *file);
+lsn_t page_lsn(const void *page);
+/*
+ * Judges a page as PostgreSQL does.  So a page of zeroes is sound, and so is any
+ * page of a free space map or a visibility map, which PostgreSQL would reset.
+ */
 bool page_is_sound(const struct page_format *format, const char *file,
     uint32_t block, const void *page);
+/*
+ * Returns true if the page lacks a change that a sound page of the same history
+ * has.  WAL records for hint bits do not give a page the same LSN on every node,
+ * so an older LSN alone proves nothing.
+ */
+bool page_is_behind(const struct page_format *format, const void *page,
+    const void *other);
+/*
+ * Returns true if two pages have a row or an index entry in common.  One that has
+ * none may be a later version, but may as well come from another file.
+ */
+bool page_shares_item(const struct page_format *format, const uint8_t *page,
+    const uint8_t *other);
 
 enum page_result {
 	PAGE_FAILED = -1, /* errmsg says why nothing is known */
@@ -33,13 +54,26 @@ enum page_result {
 	PAGE_BAD /* the page is invalid or unreadable */
 };
 
+struct page_scan {
+	struct page_place place;
+	int64_t budget;
+	lsn_t bad_lsn; /* that of a bad page, or 0 */
+	/* Unless it is NULL, this takes the LSNs of PAGE_LSNS_MAX sound pages. */
+	lsn_t *lsns;
+	uint32_t count;
+};
+
 /*
- * Reads a file from place->block on, past the kernel's cache if possible.
- * Advances the place, and takes the bytes from the budget.  *lsn is that of a
- * bad page, or 0.  [worker]
+ * Reads a file from the place on, past the kernel's cache if possible.  Advances
+ * the place, and takes the bytes from the budget.  [worker]
  */
 enum page_result page_scan_file(const char *data_dir,
-    const struct page_format *format, struct page_place *place, int64_t *budget,
-    lsn_t *lsn, char *errmsg);
+    const struct page_format *format, struct page_scan *scan, char *errmsg);
+/*
+ * Reads one page in the same way, and fills in zeroes for what is missing.
+ * Returns the number of bytes, PAGE_ABSENT, or -1 with errmsg.  [worker]
+ */
+int page_read(const char *data_dir, const struct page_format *format,
+    const struct page_place *place, uint8_t page[PAGE_BYTES_MAX], char *errmsg);
 
 #endif

@@ -594,6 +594,8 @@ struct postgres_copy {
 	const char *slot;		/* "" = a temporary one */
 	bool archived;			/* what that loses comes from an archive */
 	bool accepts_corrupt;		/* pages are not verified */
+	lsn_t shared_end;		/* of the history that this node's files
+					 * share with the source; 0 = not known */
 	bool compares;			/* A rewind trusts no file of this node. */
 	/* for a clone_command; the others go by the places */
 	char wal_dir[CONF_PATH_MAX];	/* "" = in the data directory */

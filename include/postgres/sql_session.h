@@ -59,6 +59,9 @@ PGresult *sql_query(PGconn *conn, const char *sql, const char *parameter,
     char *errmsg);
 PGresult *sql_query_within(PGconn *conn, const char *sql, const char *parameter,
     int64_t timeout_ms, char *errmsg);
+/* Has the values sent in their binary form.  It needs a parameter. */
+PGresult *sql_query_binary(PGconn *conn, const char *sql, const char *parameter,
+    int64_t timeout_ms, char *errmsg);
 /* Stores only the first value of the result, or "" if there is none. */
 int sql_value(PGconn *conn, const char *sql, const char *parameter, char *value,
     size_t size, char *errmsg);

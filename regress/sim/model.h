@@ -87,6 +87,10 @@ int model_check_stopped(const struct node *node, char *errmsg);
 /* These two stand for file_record.h. */
 struct file_verdict model_examine(const struct node *node);
 void model_forget_files(struct node *node);
+
+/* ---- model_pages.c ---- */
+void model_report_pages(const struct node *node, struct report *report);
+void model_copy_pages(struct node *node);
 /* Returns true at random, permille times in a thousand, to inject a failure. */
 bool model_slips(uint32_t permille);
 

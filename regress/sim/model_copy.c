@@ -111,6 +111,7 @@ finish_copy(struct node *node, const struct finish_work *finish)
 		return 0;
 	node->pgdisk.broken = false;
 	node->damage = DAMAGE_NONE;
+	model_copy_pages(node);
 	node->clone_marker = model_host(node)->clone_whole = true;
 	node->cloned = finish->incarnation;
 	return 0;

@@ -161,6 +161,7 @@ fill_report(struct agent_services *services, struct report *report)
 	    node_served(services)->has_subscription;
 	if (node_served(services)->has_corrupt_pages)
 		report->more.integrity.pages = PAGES_CORRUPT;
+	model_report_pages(node_served(services), report);
 	report->more.tls = node_served(services)->tls;
 	report->more.tls.is_unknown |= report->more.tls.mode != SSLMODE_PREFER &&
 	    report->pg_state != PG_RUNNING;

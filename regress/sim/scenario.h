@@ -118,6 +118,7 @@
 	X(setting_reset)						\
 	/* scenario_corruption.c */					\
 	X(corrupt_standby) X(corrupt_primary) X(other_collation)	\
+	X(lost_pages)							\
 	X(upgraded_standby) X(upgraded_standbys)			\
 	X(files_removed_standbys_first)					\
 	/* scenario_sweep.c */						\

@@ -82,6 +82,91 @@ scenario_corrupt_primary(void)
 	end_well();
 }
 
+static uint8_t
+lost_on_all(void)
+{
+	return primary()->lost_pages & standby(0)->lost_pages &
+	    standby(1)->lost_pages;
+}
+
+static bool
+has_all_pages(void)
+{
+	return is_serving() && primary()->lost_pages == 0 &&
+	    standby(0)->lost_pages == 0 && standby(1)->lost_pages == 0;
+}
+
+/*
+ * The primary has lost a page, and at point 0 every node notices at once.  At 1,
+ * only the standby that has it knows of its own damage, at first.  At 2, every node
+ * is corrupt, and that standby needs a clone.  At 3, no standby has the page.
+ */
+static void
+lose_pages_at(uint32_t point)
+{
+	struct node *old, *keeper, *other;
+
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	old = primary();
+	keeper = standby(0);
+	other = standby(1);
+	old->lost_pages = 1;
+	keeper->lost_pages = point == 0 ? 0 : 2;
+	other->lost_pages = point == 0 ? 0 : 1;
+	keeper->compares_pages = point != 3;
+	old->compares_pages = other->compares_pages = point % 2 == 0;
+	if (point == 3) {
+		keeper->lost_pages = 1;
+		old->has_corrupt_pages = true;
+	}
+	if (point == 0) {
+		until(has_all_pages, 90000, "the repair");
+		expect(primary() != old, "a sound node leads");
+	} else {
+		run_ms(2000);
+		if (point == 2)
+			keeper->damage = DAMAGE_REMOVED;
+		run_ms(60000);
+		expect(point == 3 || lost_on_all() == 0, "no page is gone");
+		expect(primary() == old, "no worse node takes over");
+	}
+	old->has_corrupt_pages = false;
+	old->lost_pages = keeper->lost_pages = other->lost_pages = 0;
+	end_well();
+}
+
+/* Both standbys have a page that looks older, but the primary's is the stray one. */
+static void
+dispute_page(void)
+{
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	primary()->compares_pages = true;
+	for (uint32_t i = 0; i < 2; i++) {
+		standby(i)->lost_pages = 1;
+		standby(i)->compares_pages = standby(i)->disputes_pages = true;
+	}
+	run_ms(60000);
+	expect(standby(0)->lost_pages + standby(1)->lost_pages == 2,
+	    "the standbys keep their version");
+	standby(0)->lost_pages = standby(1)->lost_pages = 0;
+	end_well();
+}
+
+static void
+spoil_pages_at(uint32_t point)
+{
+	if (point < 4)
+		lose_pages_at(point);
+	else
+		dispute_page();
+}
+
+void
+scenario_lost_pages(void)
+{
+	sweep(5, spoil_pages_at);
+}
+
 void
 scenario_other_collation(void)
 {

@@ -497,6 +497,8 @@ struct node {
 	uint64_t forgotten;		/* ... of one with this promise */
 	bool has_logical_slot, lacks_logical_slot, has_subscription;
 	bool has_corrupt_pages, sorts_otherwise;
+	uint8_t lost_pages;		/* a bit for each; see model_pages.c */
+	bool compares_pages, disputes_pages;
 	struct report_tls tls;
 	bool checks_collations;		/* and has no result yet */
 	bool configured_differently;	/* from the first primary */

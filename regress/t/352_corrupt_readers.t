@@ -13,7 +13,7 @@ use Test::More;
 
 use GatewayTest;
 
-my $t = GatewayTest->new(nodes => 2)->up;
+my $t = GatewayTest->new(nodes => 2, settings => { reclone => 'ask' })->up;
 my $primary = $t->primary;
 my $name = $primary eq 'n1' ? 'n2' : 'n1';
 my $sleeps = q{SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'};

@@ -1,5 +1,5 @@
 # 785: corrupt pages are found, named and remembered, are not copied or promoted,
-# and the advice of status repairs them.
+# and the advice of status repairs them while a pause keeps the cluster from it.
 #
 # Group: faults
 
@@ -29,13 +29,13 @@ checkpoint
 sub
 spoil
 {
-	my ($node, $relation) = @_;
+	my ($node, $relation, $bytes) = @_;
 	my $path = $t->node($node)->data_dir . '/'
 	    . $t->sql('primary', "SELECT pg_relation_filepath('$relation')");
 
 	open my $file, '+<:raw', $path or die "$path: $!\n";
-	seek $file, 3 * 8192 + 5000, 0;
-	print $file 'spoiled';
+	seek $file, 3 * 8192 + (defined $bytes ? 0 : 5000), 0;
+	print $file $bytes // 'spoiled';
 	return close $file;
 }
 
@@ -58,7 +58,25 @@ subtest 'a sound cluster' => sub {
 	    'a schedule is checked');
 };
 
+subtest 'a copy meets a zeroed page on n1, and verify a garbled one on n2' => sub {
+	for my $old (qw(n1 n2)) {
+		my $standby = $old eq 'n1' ? 'n2' : 'n1';
+
+		spoil($old, 't', $old eq 'n1' ? "\0" x 8192 : undef);
+		$old eq 'n1' ? $t->ctl(qw(reclone --yes), $standby) : $t->ctl('verify');
+		ok($t->wait_until(sub { ($t->primary // $old) ne $old }, 120, 'the switchover'), "$old hands over");
+		ok($t->wait_until(sub { $t->ctl_text('events') =~ /$old was cloned again/ }, 120, 'the repair'),
+		    'and is repaired');
+		$t->wait_healthy or die "not healthy\n";
+		is($t->sql($_, 'SELECT count(*) FROM t'), 20000, "$_ has every row") for qw(n1 n2);
+		checkpoint();
+	}
+	like($t->ctl_text('events'), qr/n2 keeps its data/, 'the clone was withdrawn');
+	ok($t->wait_no_finding('page_checksums'), 'and no finding is left');
+};
+
 subtest 'a copy meets damage that nobody knew of' => sub {
+	like($t->ctl_text(qw(pause --yes)), qr/^0 /, 'a pause');
 	spoil('n1', 't');
 	$t->ctl(qw(reclone n2 --yes));
 	like($t->wait_finding('page_checksums', 'n1')->{text}, qr/checksum|corrupt/, 'the source is told');
@@ -77,6 +95,7 @@ subtest 'the advice repairs it' => sub {
 	like($t->ctl_text(qw(reclone n1 --yes)), qr/^0 /, 'the reclone');
 	ok($t->wait_no_finding('page_checksums'), 'ends the finding');
 	is($t->sql('n1', 'SELECT count(*) FROM t'), 20000, 'and the page is sound');
+	like($t->ctl_text('resume'), qr/^0 /, 'the pause ends');
 };
 
 subtest 'the schedule finds an index that is corrupt everywhere' => sub {

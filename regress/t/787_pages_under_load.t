@@ -59,6 +59,7 @@ $t->sql($primary, 'ALTER DATABASE postgres SET allow_in_place_tablespaces = on',
     'CREATE MATERIALIZED VIEW unfilled AS SELECT 1 n WITH NO DATA', 'CREATE INDEX ON unfilled (n)',
     'CREATE TABLE gone AS SELECT 1', 'CREATE TABLE long AS SELECT 1', 'CHECKPOINT');
 like($t->ctl_text('verify'), qr/^0 /, 'all kinds of relations verify');
+like($t->ctl_text(qw(pause --yes)), qr/^0 /, 'a pause keeps the primary from handing over');
 
 unlink file_of("SELECT pg_relation_filepath('gone')") or die "$!\n";
 like($t->ctl_text('verify', $primary), qr/^1 .*table public.gone .*is missing/, 'but a file that is lost is found');

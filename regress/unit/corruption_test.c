@@ -5,6 +5,7 @@
 #include "core/corruption.h"
 
 #include "cluster.h"
+#include "core/rejoin.h"
 
 #define DAY_US	    INT64_C(86400000000)
 #define SATURDAY_US INT64_C(1798250400000000) /* 2026-12-26 02:00 UTC */
@@ -55,6 +56,8 @@ test_turns(void)
 	part_of(1)->found_us = SATURDAY_US + 1;
 	is_int(reader_at(SATURDAY_US + 2), 3,
 	    "unless another node has found corrupt pages");
+	part_of(1)->pages = PAGES_SOUND;
+	is_int(reader_at(SATURDAY_US + 2), 3, "or reads after a power cut");
 	ok(!corruption_read_must_wait(&w.state), "a read goes on");
 	w.state.members[1].reclone = 7;
 	ok(corruption_read_must_wait(&w.state), "but not during a clone");
@@ -85,6 +88,116 @@ test_sources(void)
 	    "the sound standby is the successor");
 	report_of(3)->more.copy = COPY_BROKEN;
 	ok(!is_refused(1), "half a copy is no sound node");
+}
+
+/* Every node has a list, and has compared it with those of the others. */
+static void
+begin_compared(void)
+{
+	begin();
+	for (uint32_t id = 1; id <= 3; id++) {
+		struct report_comparison *part =
+		    &report_of(id)->more.comparison;
+
+		part->list_us = part_of(id)->verified_us = SATURDAY_US + id;
+		part->count = 3;
+		for (uint32_t other = 1; other <= 3; other++)
+			part->peers[other - 1] = (struct peer_pages){ other,
+				false, SATURDAY_US + other };
+		report_of(id)->plan = REJOIN_ATTACH;
+	}
+	pass_ms(5000);
+}
+
+static struct peer_pages *
+primary_about(uint32_t id)
+{
+	return &report_of(1)->more.comparison.peers[id - 1];
+}
+
+static int
+next_command(void)
+{
+	say_all();
+	return wanted();
+}
+
+static void
+find_corrupt(uint32_t id)
+{
+	part_of(id)->pages = PAGES_CORRUPT;
+	part_of(id)->found_us = SATURDAY_US;
+}
+
+static void
+test_primary(void)
+{
+	begin_compared();
+	find_corrupt(1);
+	is_int(next_command(), CMD_NONE,
+	    "a corrupt primary stays if no standby has the page");
+	primary_about(2)->has_better = primary_about(3)->has_better = true;
+	part_of(2)->is_reading = part_of(3)->is_reading = true;
+	is_int(next_command(), CMD_JOB_START,
+	    "otherwise it hands over, before their reads have ended");
+	report_of(2)->more.slots.lacking = 1;
+	is_int(next_command(), CMD_NONE,
+	    "but not at the cost of a logical slot");
+	report_of(2)->more.slots.lacking = 0;
+	report_of(1)->more.comparison.is_disputed = true;
+	is_int(next_command(), CMD_NONE, "nor if its own page may be right");
+	report_of(1)->more.comparison.is_disputed = false;
+	find_corrupt(2);
+	find_corrupt(3);
+	is_int(next_command(), CMD_NONE,
+	    "nor to a standby that is corrupt too");
+	ok(is_refused(1), "which is not overwritten either");
+
+	begin_compared();
+	find_corrupt(1);
+	primary_about(2)->has_better = primary_about(3)->has_better = true;
+	pause_until(INT64_MAX);
+	is_int(next_command(), CMD_NONE, "a pause holds the switchover back");
+}
+
+static bool
+is_to_compare(uint32_t id)
+{
+	say_all();
+	return corruption_is_to_compare(&w.state, &w.view, w.input.now,
+	    member_of(id));
+}
+
+static void
+test_standby(void)
+{
+	begin_compared();
+	ok(!is_to_compare(1), "lists are compared only once");
+	find_corrupt(3);
+	is_int(next_command(), CMD_MEMBER_RECLONE,
+	    "a corrupt standby is cloned again");
+	primary_about(3)->list_us--;
+	is_int(next_command(), CMD_NONE,
+	    "but not before the primary is compared with its last read");
+	ok(is_to_compare(1) && !is_to_compare(2), "which is asked for");
+	primary_about(3)->list_us++;
+	part_of(1)->verified_us = SATURDAY_US - 1;
+	is_int(next_command(), CMD_NONE, "nor before the primary has read");
+	is_int(reader_at(SATURDAY_US - 1), 1, "which is asked for too");
+	part_of(1)->verified_us = SATURDAY_US;
+	member_of(3)->apply_delay_ms = 1000;
+	ok(next_command() != CMD_MEMBER_RECLONE,
+	    "a delayed standby keeps its past");
+	member_of(3)->apply_delay_ms = 0;
+	report_of(3)->more.comparison.is_disputed = true;
+	is_int(next_command(), CMD_NONE, "and a disputed page stays");
+	report_of(3)->more.comparison.is_disputed = false;
+	w.state.settings.reclone = RECLONE_ASK;
+	is_int(next_command(), CMD_NONE, "and reclone=ask holds");
+	w.state.settings.reclone = RECLONE_AUTOMATIC;
+	member_of(3)->reclone_us = SATURDAY_US + 9;
+	is_int(next_command(), CMD_NONE,
+	    "a clone that has not helped is the last");
 }
 
 static bool
@@ -203,6 +316,8 @@ main(void)
 {
 	test_turns();
 	test_sources();
+	test_primary();
+	test_standby();
 	test_collations();
 	test_corrupt_successor();
 	test_upgraded_standbys();

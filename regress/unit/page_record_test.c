@@ -2,90 +2,20 @@
  * page_record_test.c - how bad pages are confirmed, remembered and forgotten, and
  * that a copy does not take them.  The files are real; no server is asked.
  */
-#include "postgres/postgres_agent_access.h"
+#include "lib/clock.h"
 
-#define postgres_connect(pg, kind, errmsg) ((void)(pg), NULL)
-#define postgres_connect_to(pg, ...)	   ((void)(pg), NULL)
-#define clock_pause_ms			   skip_pause
+#define clock_pause_ms(ms) ((void)(ms))
 
-/* NOLINTBEGIN(bugprone-suspicious-include) */
+/* NOLINTNEXTLINE(bugprone-suspicious-include) */
 #include "../../src/bin/failover-copy/verify_pages.c"
-#include "../../src/postgres/data/page_scan.c"
-#include "../../src/postgres/sql/page_record.c"
-/* NOLINTEND(bugprone-suspicious-include) */
+#include "page_files.h"
 
-#include <sys/stat.h>
+static uint8_t at_source[2 * BYTES];
 
-#include "tap.h"
-
-#ifdef MUTANTS
-const char *mutant;
-#endif
-
-#define BYTES 8192
-#define TABLE "base/5/16384"
-
-static const struct page_format format = { BYTES, 131072, true };
-static struct postgres pg = { .major = 15 };
-static struct page_record record;
-static struct page_round facts;
-static struct report_integrity part;
-static char errmsg[ERRMSG_MAX];
-static uint8_t at_source[BYTES];
-
-static void
-make_page(uint8_t page[BYTES], uint32_t block, bool is_sound)
-{
-	struct page_header header = { 0, 500, 0, 0, 24, BYTES, BYTES };
-
-	memset(page, 0, BYTES);
-	memcpy(page, &header, sizeof(header));
-	header.checksum = page_checksum(page, BYTES, block);
-	memcpy(page, &header, sizeof(header));
-	page[5000] = !is_sound;
-}
-
-/* Writes 100 pages, of which one may be bad.  first is the file's first block. */
 static void
 write_file(const char *file, uint32_t first, int bad)
 {
-	FILE *out = fopen(PATH_JOIN(pg.data_dir, file), "w");
-	uint8_t page[BYTES];
-
-	if (out == NULL)
-		abort();
-	for (int i = 0; i < 100; i++) {
-		make_page(page, first + (uint32_t)i, i != bad);
-		fwrite(page, BYTES, 1, out);
-	}
-	fclose(out);
-}
-
-static int
-after_rounds(int count)
-{
-	while (count-- > 0) {
-		if (page_record_advance(&record, &pg, &facts, errmsg) != 0)
-			return -1;
-		facts.wanted = READ_NONE;
-	}
-	page_record_report(&record, &part);
-	return part.pages;
-}
-
-static int
-after_read(int count)
-{
-	facts.wanted = READ_REQUESTED;
-	return after_rounds(count);
-}
-
-static void
-restart_agent(void)
-{
-	record.walk.result = 1;
-	(void)walk_next(&record.walk);
-	memset(&record, 0, sizeof(record));
+	write_file_of(&pg, file, first, bad);
 }
 
 static void
@@ -171,15 +101,14 @@ test_without_checksums(void)
 	ok(page_is_sound(&plain, TABLE, 0, page), "only the header is judged");
 	page[offsetof(struct page_header, flags)] = 8;
 	ok(!page_is_sound(&plain, TABLE, 0, page), "with its flags");
+	ok(page_is_sound(&format, TABLE "_fsm", 0, page) &&
+		page_is_sound(&format, TABLE "_vm.1", 0, page) &&
+		!page_is_sound(&format, "pg_tblspc/9/PG_15_1/5/7_init", 0,
+		    page),
+	    "PostgreSQL resets a bad page of a map, and of no other file");
 }
 
 /* ---- a copy ---- */
-
-void
-skip_pause(int64_t ms)
-{
-	(void)ms;
-}
 
 const char *
 tree_relation_suffix(const char *path)
@@ -202,9 +131,10 @@ fetch_ask(struct copy *copy, const char *function,
 {
 	PGresult *res = PQmakeEmptyPGresult(NULL, PGRES_TUPLES_OK);
 
-	(void)copy, (void)function, (void)parts, (void)count, (void)error;
+	(void)copy, (void)function, (void)count, (void)error;
 	PQsetResultAttrs(res, 1, &(PGresAttDesc){ .name = "bytes" });
-	PQsetvalue(res, 0, 0, (char *)at_source, BYTES);
+	PQsetvalue(res, 0, 0, (char *)at_source,
+	    parts->len == BYTES ? BYTES : 2 * BYTES);
 	return res;
 }
 
@@ -233,26 +163,57 @@ test_copy(void)
 	    "but it may replace a corrupt one");
 }
 
+/* This node has the pages of write_file(), with the LSN 500. */
+static bool
+is_refused(uint64_t shared_end, uint8_t page[BYTES])
+{
+	static struct copy copy;
+	struct entry entry = { .path = TABLE };
+	const struct file_part fetched = { &entry, 3UL * BYTES, BYTES };
+
+	copy = (struct copy){ .data_dir = pg.data_dir,
+		.format = format,
+		.shared_end = { shared_end } };
+	return verify_fetched(&copy, &fetched, (char *)page, BYTES, errmsg) !=
+	    0 &&
+	    copy.met_corrupt;
+}
+
+static void
+test_older_copy(void)
+{
+	uint8_t page[BYTES];
+
+	write_file(TABLE, 0, -1);
+	make_page(page, 3, true);
+	seal_page(page, 3, 400);
+	ok(!is_refused(900, page), "an older LSN alone stops no copy");
+	page[ROW + offsetof(struct row_header, xmax)] = 9;
+	seal_page(page, 3, 400);
+	ok(is_refused(900, page), "an older page does not replace a newer one");
+	ok(!is_refused(499, page), "unless that has diverged");
+	page[ROW + 30] = 9;
+	seal_page(page, 3, 400);
+	ok(!is_refused(900, page), "or may come from another file");
+
+	memset(page, 0, BYTES);
+	memset(at_source, 0, BYTES);
+	make_page(at_source + BYTES, 4, true);
+	ok(is_refused(900, page), "nor do zeroes before an unchanged page");
+	seal_page(at_source + BYTES, 4, 950);
+	ok(!is_refused(900, page),
+	    "but the file may have been cut off and grown");
+}
+
 int
 main(void)
 {
-#ifdef MUTANTS
-	mutant = getenv("MUTANT");
-#endif
-	strcpy(pg.data_dir, "/tmp/page_record_test.XXXXXX");
-	if (mkdtemp(pg.data_dir) == NULL)
-		return 1;
-	memcpy(pg.state_dir, pg.data_dir, sizeof(pg.state_dir));
-	directory_make_all(PATH_JOIN(pg.data_dir, "base/5"), 0700, errmsg);
-	facts = (struct page_round){ .format = format,
-		.redo = { 900 },
-		.end = { 1000 },
-		.rechecks = true,
-		.budget = INT64_MAX };
+	make_node(&pg);
 	test_confirmation();
 	test_signs();
 	test_without_checksums();
 	test_copy();
+	test_older_copy();
 	entry_remove(pg.data_dir, errmsg);
 	return done_testing();
 }

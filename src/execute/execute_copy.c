@@ -206,6 +206,7 @@ copy_failed(struct execute *ex, const struct child_result *result)
 	/* Neither another attempt nor a whole copy may replace the old data. */
 	if (!clone->from_backup && result->exit_status == COPY_EXIT_CORRUPT) {
 		ex->server->corrupt_source_id = clone->source_id;
+		ex->server->has_refused_copy = true;
 		clone_fail(ex, "clone", error);
 		return;
 	}
@@ -421,6 +422,8 @@ clone_start_copy(struct execute *ex)
 	how->port = port;
 	how->slot = slot;
 	how->accepts_corrupt = ex->local->state.settings.copy_corrupt_pages;
+	how->shared_end = plan_shared_end(ex);
+	ex->server->has_refused_copy = false;
 	how->archived = ex->local->state.settings.restore_command[0] != '\0';
 	spawn.kind = clone->delta ? SPAWN_DELTA : SPAWN_BASEBACKUP;
 	spawn.source_id = source->id;

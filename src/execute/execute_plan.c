@@ -135,6 +135,20 @@ plan_make(struct execute *ex, struct step_facts *f)
 	f->upstream_other = f->upstream_other || !ex->in_force.sync.known;
 }
 
+lsn_t
+plan_shared_end(const struct execute *ex)
+{
+	const struct rejoin_part *part = ex->rejoin;
+	struct rejoin_found found = { 0 };
+
+	if (!part->end_known || part->foreign ||
+	    wal_check_has_conflict(ex->server) ||
+	    ex->server->files.doubt.kind == DOUBT_RUN)
+		return (lsn_t){ 0 };
+	return rejoin_plan(&ex->local->state, &part->end, &found) ==
+	    REJOIN_ATTACH ? part->end.end : found.fork;
+}
+
 /* What is in the data directory, should nobody else come back. */
 static void
 fill_copy(const struct execute *ex, enum step step, struct report_more *more)

@@ -35,6 +35,8 @@ bool rejoin_has_child(const struct execute *ex);
 void rejoin_forget_errors(struct execute *ex);
 
 /* ---- execute_plan.c ---- */
+/* Returns up to where this node's pages certainly have the cluster's history. */
+lsn_t plan_shared_end(const struct execute *ex);
 /* step is the step that execute_turn() chose last. */
 void plan_fill_report(const struct execute *ex, enum step step,
     struct report *report);

@@ -231,6 +231,7 @@ start_child(struct execute *ex, const struct rewind_work *rewind)
 	const struct postgres_copy from = { .host = rewind->host,
 	    .address = rewind->number, .port = rewind->port,
 	    .compares = doubt_holds(ex) && !RULE_OFF("doubted-compared"),
+	    .shared_end = plan_shared_end(ex),
 	    .accepts_corrupt = ex->local->state.settings.copy_corrupt_pages };
 	struct spawn spawn = { .kind = SPAWN_REWIND, .copy = &from,
 	    .source_id = rewind->source_id,

@@ -58,29 +58,13 @@ keeps_copies(const struct local *local)
 	    !self->no_failover && self->apply_delay_ms == 0;
 }
 
-static void
-conninfo_of(const struct server *server, const struct member *member,
-    char conninfo[POSTGRES_CONNINFO_MAX])
-{
-	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
-	struct postgres pg = server->pg;
-
-	pg.tls = server->local->state.settings.tls;
-	conninfo[0] = '\0';
-	if (member != NULL && !member_address_is_taken(server, member) &&
-	    member_address_host(member, host, port))
-		(void)postgres_conninfo(&pg, host,
-		    member_address_number(server, member), port, "failoverd",
-		    NULL, conninfo, errmsg);
-}
-
 void
 logical_watch_source(const struct server *server,
     char conninfo[POSTGRES_CONNINFO_MAX])
 {
 	const struct state *state = &server->local->state;
 
-	conninfo_of(server,
+	member_address_conninfo(server,
 	    keeps_copies(server->local) ?
 		state_member(state, state_reign(state)->primary_id) :
 		NULL,
@@ -234,7 +218,7 @@ find_route(const struct server *server, struct logical_round *round)
 		postgres_slot_name(member->name, upstream->slot,
 		    sizeof(upstream->slot));
 		member = state_member(state, tag_upstream_of(state, member));
-		conninfo_of(server, member, upstream->conninfo);
+		member_address_conninfo(server, member, upstream->conninfo);
 		if (upstream->conninfo[0] == '\0')
 			return;
 		round->route = fnv_add_text(round->route, upstream->conninfo);

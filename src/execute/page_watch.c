@@ -8,14 +8,16 @@
 
 #include "core/corruption.h"
 #include "core/texts.h"
+#include "execute/member_address.h"
 #include "lib/clock.h"
 #include "lib/log.h"
 
-#define POLL_MS	   10000
-#define RECHECK_MS 1000 /* during a read; otherwise after each poll */
-#define ASK_MS	   2000
-#define SLICE_MS   200
-#define QUERY_MS   1000
+#define POLL_MS		 10000
+#define RECHECK_MS	 1000 /* during a read; otherwise after each poll */
+#define ASK_MS		 2000
+#define SLICE_MS	 200
+#define QUERY_MS	 1000
+#define COMPARE_AGAIN_MS 20000
 
 /*
  * Unlike the number of failures, their time is of use after a reset too.  Before
@@ -72,6 +74,8 @@ struct page_job {
 	struct page_watch *watch;
 	struct postgres pg;
 	struct page_round round;
+	char password[LOCAL_PASSWORD_MAX];
+	struct page_peer peers[MEMBERS_MAX]; /* only as many as are in use */
 };
 
 static int
@@ -79,6 +83,8 @@ round_run(void *arg, char *errmsg)
 {
 	struct page_job *job = arg;
 
+	job->round.peers = job->peers;
+	job->round.password = job->password;
 	return page_record_advance(&job->watch->record, &job->pg, &job->round,
 	    errmsg);
 }
@@ -92,7 +98,11 @@ round_done(void *arg, const char *error)
 
 	if (error != NULL && watch->rounds.error_is_new)
 		log_warning("pages", "could not verify pages: %s", error);
-	page_record_report(&watch->record, &watch->found);
+	if (watch->record.comparison.gap[0] != '\0' &&
+	    strcmp(watch->record.comparison.gap, watch->compared.gap) != 0)
+		log_info("pages", "%s", watch->record.comparison.gap);
+	page_record_report(&watch->record, &watch->found, &watch->compared);
+	watch->is_beginning = watch->next.wanted != READ_NONE;
 	watch->found.lacks_checksums = job->round.format.bytes != 0 &&
 	    !job->round.format.has_checksums;
 	watch->is_routine = watch->record.reading <= READ_ROUTINE &&
@@ -103,9 +113,34 @@ round_done(void *arg, const char *error)
 		log_warning("pages", "corrupt pages: %s",
 		    watch->found.pages == PAGES_CORRUPT ? watch->found.text :
 							  "none are left");
-	else if (before.is_reading != watch->found.is_reading)
-		log_info("pages", "%s verifying all pages",
-		    before.is_reading ? "finished" : "started");
+	else if (before.verified_us != watch->found.verified_us &&
+	    before.pages != PAGES_UNKNOWN)
+		log_info("pages", "finished verifying all pages");
+	else if (job->round.wanted != READ_NONE && job->round.format.bytes != 0)
+		log_info("pages", "started verifying all pages");
+}
+
+static void
+add_peers(const struct server *server, struct page_job *job)
+{
+	const struct state *state = &server->local->state;
+
+	job->round.system_identifier = state->system_identifier;
+	job->round.timeline = state_reign(state)->timeline;
+	memcpy(job->password, server->local->password, sizeof(job->password));
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct member *member = &state->members[i];
+		struct page_peer *peer = &job->peers[job->round.peer_count];
+
+		if (!member->has_data || member->phase != MEMBER_READY ||
+		    member->id == local_self(server->local))
+			continue;
+		peer->member_id = member->id;
+		peer->is_delayed = member->apply_delay_ms != 0;
+		memcpy(peer->name, member->name, sizeof(peer->name));
+		member_address_conninfo(server, member, peer->conninfo);
+		job->round.peer_count++;
+	}
 }
 
 static void
@@ -114,23 +149,44 @@ start_round(struct page_watch *watch)
 	const struct local *local = watch->server->local;
 	const int64_t rate = local->state.settings.verify_rate_bytes;
 	const int64_t ms = monotime_diff_ms(local->now, watch->rounds.begun);
-	struct page_job job = { watch, watch->server->pg, watch->next };
+	struct page_job job = { watch, watch->server->pg,
+		.round = watch->next };
 
+	if (job.round.format.bytes != 0)
+		add_peers(watch->server, &job);
 	job.round.rechecks |= monotime_diff_ms(local->now, watch->rechecked) >=
 	    RECHECK_MS;
+	job.round.is_scheduled = strcmp(local->state.settings.verify_schedule,
+				     "off") != 0;
 	job.round.backup_us = corruption_in_backup(&local->state,
 	    local->conf.node, NULL);
 	if (!watch->is_routine || !corruption_read_must_wait(&local->state))
 		job.round.budget = rate / 1000 * (ms < 1000 ? ms : 1000);
 	if (!background_try(local->loop, &watch->rounds, WORKERS_INSPECT,
-		round_run, round_done, &job, sizeof(job)) ||
+		round_run, round_done, &job,
+		offsetof(struct page_job, peers) +
+		    job.round.peer_count * sizeof(job.peers[0])) ||
 	    job.round.format.bytes == 0)
 		return;
 	if (job.round.rechecks)
 		watch->rechecked = local->now;
-	watch->found.is_reading |= job.round.wanted != READ_NONE;
+	watch->found.is_reading |= job.round.wanted != READ_NONE ||
+	    job.round.compares;
+	watch->next.compares = false;
 	watch->next.wanted = READ_NONE;
 	watch->next.rechecks = false;
+}
+
+static void
+ask_node(const struct page_watch *watch, uint32_t member_id, json_t *args)
+{
+	const struct local *local = watch->server->local;
+
+	node_ask(watch->asker,
+	    member_id == local_self(local) ?
+		NULL :
+		state_name(member_id, &local->state),
+	    "verify-start", args, NULL, NULL);
 }
 
 /* A copy that has met a corrupt page has its source read at once. */
@@ -139,25 +195,28 @@ ask_others(struct page_watch *watch, const struct view *view)
 {
 	struct server *server = watch->server;
 	const struct local *local = server->local;
+	const struct state *state = &local->state;
 	const int64_t now_us = clock_wall_us();
-	const bool suspects = server->corrupt_source_id != 0;
-	struct page_turn turn = { .member_id = server->corrupt_source_id };
+	struct page_turn turn;
 
 	watch->asked = local->now;
+	if (server->corrupt_source_id != 0)
+		ask_node(watch, server->corrupt_source_id,
+		    json_pack("{s:b}", "suspected", true));
 	server->corrupt_source_id = 0;
-	if (!suspects && local->raftio != NULL &&
-	    raftio_may_decide(local->raftio))
-		turn = corruption_next_reader(&local->state, view, local->now,
-		    now_us, clock_zone_s(now_us));
+	if (local->raftio == NULL || !raftio_may_decide(local->raftio))
+		return;
+	turn = corruption_next_reader(state, view, local->now, now_us,
+	    clock_zone_s(now_us));
 	if (turn.member_id != 0)
-		node_ask(watch->asker,
-		    turn.member_id == local_self(local) ?
-			NULL :
-			state_name(turn.member_id, &local->state),
-		    "verify-start",
-		    json_pack("{s:b,s:b,s:I}", "suspected", suspects, "urgent",
-			turn.is_urgent, "due_us", (json_int_t)turn.due_us),
-		    NULL, NULL);
+		ask_node(watch, turn.member_id,
+		    json_pack("{s:b,s:I}", "urgent", turn.is_urgent, "due_us",
+			(json_int_t)turn.due_us));
+	for (uint32_t i = 0; i < state->member_count; i++)
+		if (corruption_is_to_compare(state, view, local->now,
+			&state->members[i]))
+			ask_node(watch, state->members[i].id,
+			    json_pack("{s:b}", "compare", true));
 }
 
 void
@@ -191,7 +250,8 @@ page_watch_turn(struct page_watch *watch, const struct view *view)
 	else if (background_is_due(&watch->rounds, now, SLICE_MS) &&
 	    (watch->found.pages == PAGES_UNKNOWN ||
 		(watch->next.format.bytes != 0 &&
-		    (watch->next.rechecks || watch->found.is_reading))))
+		    (watch->next.rechecks || watch->next.compares ||
+			watch->found.is_reading))))
 		start_round(watch);
 }
 
@@ -202,6 +262,19 @@ page_watch_ask(struct page_watch *watch, enum page_read reason, int64_t at_us)
 		watch->next.wanted = reason;
 	watch->next.asked_us = at_us;
 	watch->polled = (monotime_t){ 0 };
+	watch->is_beginning = true;
+}
+
+void
+page_watch_compare(struct page_watch *watch, bool is_routine)
+{
+	const monotime_t now = watch->server->local->now;
+
+	if (is_routine && watch->compared.gap[0] != '\0' &&
+	    monotime_diff_ms(now, watch->comparison_asked) < COMPARE_AGAIN_MS)
+		return;
+	watch->comparison_asked = now;
+	watch->next.compares = true;
 }
 
 void
@@ -209,5 +282,9 @@ page_watch_fill_report(const struct page_watch *watch, struct report *report)
 {
 	memcpy(&report->more.integrity, &watch->found,
 	    offsetof(struct report_integrity, sorts_otherwise));
-	report->more.integrity.is_reading |= watch->next.wanted != READ_NONE;
+	report->more.integrity.is_reading |= watch->next.wanted != READ_NONE ||
+	    watch->next.compares;
+	report->more.comparison = watch->compared;
+	report->more.comparison.has_refused_copy =
+	    watch->server->has_refused_copy;
 }

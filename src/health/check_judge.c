@@ -144,7 +144,7 @@ check_judge_pages(const struct state *state, const char *node,
 {
 	static const char fix[] = "See \"Corrupt pages\" in failover-backup(7).";
 	const struct report_integrity *part = &report->more.integrity;
-	const char *text;
+	const char *text, *gap = report->more.comparison.gap;
 	char when[64] = "never";
 
 	if (part->verified_us != 0)
@@ -157,8 +157,9 @@ check_judge_pages(const struct state *state, const char *node,
 		    "all pages are being read to find the corrupt ones");
 	else if (part->pages == PAGES_SOUND)
 		say(finding, CHECK_PASS, "", "no corrupt page is known%s; last "
-		    "complete read: %s", part->lacks_checksums ? ", but data "
-		    "checksums are off, so most damage is not noticed" : "", when);
+		    "complete read: %s%s%s", part->lacks_checksums ? ", but data "
+		    "checksums are off, so most damage is not noticed" : "", when,
+		    gap[0] != '\0' ? "; " : "", gap);
 	else if (corruption_in_backup(state, node, &text) != 0)
 		say(finding, CHECK_WARN, fix, "%s", text);
 }

@@ -11,22 +11,16 @@
 
 static const struct report unheard;
 
-/* A node is trusted only once it has had its turn to look for the same damage. */
 static const char *
 sound_successor(const struct assessment *s, const struct report *primary)
 {
-	const struct hearing *hearing;
 	struct decide_input input;
 	uint32_t id;
 
 	coordinator_input(s->parts->coordinator, &input);
 	id = decide_successor(&input);
-	hearing = view_of(s->view, id);
-	return id != 0 && !corruption_is_reported(&hearing->report) &&
-		(hearing->report.more.integrity.pages == PAGES_UNKNOWN ||
-		    hearing->report.more.integrity.asked_us >=
-			primary->more.integrity.found_us) &&
-		!hearing->report.more.integrity.is_reading ?
+	return id != 0 && corruption_has_better(primary, id) &&
+		!corruption_is_reported(&view_of(s->view, id)->report) ?
 	    state_name(id, s->state) :
 	    NULL;
 }
@@ -69,19 +63,35 @@ warn_of_pages(struct assessment *s, const struct member *member,
 	check_judge_pages(s->state, member->name, report, &finding);
 	if (finding.level < CHECK_WARN)
 		return;
-	if (can_act && member->id == s->reign->primary_id &&
+	if (report->more.comparison.is_disputed)
+		status_warn(s, CHECK_PAGES,
+		    "%s: %s. Either version may be the right one, so query the "
+		    "table on both nodes, and clone the wrong ones again. %s",
+		    member->name, finding.text, finding.fix);
+	else if (can_act && member->id == s->reign->primary_id &&
 	    (target = sound_successor(s, report)) != NULL)
 		status_warn_run(s, CHECK_PAGES,
 		    FAILOVERCTL("switchover %s", target),
 		    "%s: %s. Switch over to %s, then clone %s again",
 		    member->name, finding.text, target, member->name);
 	else if (can_act && member->id != s->reign->primary_id &&
-	    member->reclone == 0 && !corruption_is_reported(&primary->report) &&
-	    (primary->report.more.integrity.pages != PAGES_UNKNOWN ||
-		corruption_in_backup(s->state, s->reign->name, NULL) == 0))
+	    member->reclone == 0 &&
+	    corruption_may_overwrite(&primary->report, report))
 		status_warn_run(s, CHECK_PAGES,
 		    FAILOVERCTL("reclone %s", member->name), "%s: %s",
 		    member->name, finding.text);
+	else if (can_act && member->id != s->reign->primary_id &&
+	    member->reclone == 0 &&
+	    report->more.integrity.pages == PAGES_CORRUPT &&
+	    !corruption_is_reported(&primary->report))
+		status_warn(s, CHECK_PAGES,
+		    "%s: %s. It can be cloned again once the primary has "
+		    "verified its own pages%s%s",
+		    member->name, finding.text,
+		    primary->report.more.comparison.gap[0] != '\0' ?
+			", which was " :
+			"",
+		    primary->report.more.comparison.gap);
 	else if (can_act && member->id == s->reign->primary_id &&
 	    !report->more.integrity.only_indexes &&
 	    s->state->repositories[0].backup.good_us != 0 &&

@@ -370,6 +370,23 @@ format_doubt(struct codec *codec, struct report_doubt *part)
 }
 
 static void
+format_comparison(struct codec *codec, struct report_comparison *part)
+{
+	uint32_t count;
+
+	codec_i64(codec, &part->list_us);
+	codec_string(codec, part->gap, sizeof(part->gap));
+	codec_bool(codec, &part->is_disputed);
+	codec_bool(codec, &part->has_refused_copy);
+	count = codec_count(codec, &part->count, 1, MEMBERS_MAX);
+	for (uint32_t i = 0; i < count; i++) {
+		codec_u32(codec, &part->peers[i].member_id);
+		codec_bool(codec, &part->peers[i].has_better);
+		codec_i64(codec, &part->peers[i].list_us);
+	}
+}
+
+static void
 format_sorting(struct codec *codec, struct report_sorting *part)
 {
 	codec_u64(codec, &part->epoch);

@@ -68,6 +68,8 @@ static const struct session_setting {
 	{ 13, SUPERUSER, "session_preload_libraries=" },
 	{ 13, SUPERUSER, "session_replication_role=replica" },
 	{ 17, SUPERUSER | ALWAYS, "event_triggers=off" },
+	/* Citus would hide its shards in pg_class.  A prefix makes any name valid. */
+	{ 13, SUPERUSER, "citus.override_table_visibility=off" },
 	/*
 	 * Messages must be in English, because failoverd parses some of them.
 	 */

@@ -232,9 +232,9 @@ is_copy(ExecStatusType status)
 	    status == PGRES_COPY_BOTH;
 }
 
-PGresult *
-sql_query_within(PGconn *conn, const char *sql, const char *parameter,
-    int64_t timeout_ms, char *errmsg)
+static PGresult *
+run_query(PGconn *conn, const char *sql, const char *parameter,
+    int64_t timeout_ms, bool is_binary, char *errmsg)
 {
 	const int64_t begun_ms = clock_now_ms();
 	ExecStatusType status = PGRES_FATAL_ERROR;
@@ -242,7 +242,8 @@ sql_query_within(PGconn *conn, const char *sql, const char *parameter,
 	bool in_time = true;
 	bool connected = parameter == NULL ?
 	    PQsendQuery(conn, sql) :
-	    PQsendQueryParams(conn, sql, 1, NULL, &parameter, NULL, NULL, 0);
+	    PQsendQueryParams(conn, sql, 1, NULL, &parameter, NULL, NULL,
+		is_binary);
 
 	while (connected && !is_copy(status))
 		if (PQisBusy(conn)) {
@@ -267,6 +268,20 @@ sql_query_within(PGconn *conn, const char *sql, const char *parameter,
 		sql_fail(conn, errmsg);
 	PQclear(rows);
 	return NULL;
+}
+
+PGresult *
+sql_query_within(PGconn *conn, const char *sql, const char *parameter,
+    int64_t timeout_ms, char *errmsg)
+{
+	return run_query(conn, sql, parameter, timeout_ms, false, errmsg);
+}
+
+PGresult *
+sql_query_binary(PGconn *conn, const char *sql, const char *parameter,
+    int64_t timeout_ms, char *errmsg)
+{
+	return run_query(conn, sql, parameter, timeout_ms, true, errmsg);
 }
 
 PGresult *

@@ -350,6 +350,16 @@ my @WHILE_OFF = (
 	    'echo "TABLE orders LIMIT 1" | postgres --single -D data shop' ],
 );
 
+# The same for damage that keeps a file's time.  It is done to a running server too.
+my @SILENT = (
+	[ 6, 'zeroed-page', 'running/primary', 'dd if=/dev/zero of=data/$TABLE bs=8k seek=5 count=1 conv=notrunc' ],
+	[ 6, 'lost-write', 'running/standby',
+	    'dd if=old/data/$TABLE of=data/$TABLE conv=notrunc' ],
+	[ 2, 'cut-off', 'running/primary running/standby', 'truncate -s -8192 data/$TABLE' ],
+	[ 2, 'zeroed-in-tablespace', 'running/primary running/standby',
+	    'dd if=/dev/zero of=mnt/space/${TABLE#*/*/} bs=8k seek=5 count=1 conv=notrunc', first => \@TABLESPACE ],
+);
+
 # Rows are [CASES, NAME, USUAL PLACE, PATH] of a file that does not belong there.
 my @STRAY_FILES = (
 	[ 1, 'standby.signal', 'primary', 'data/standby.signal', only => 'primary' ],
@@ -426,6 +436,8 @@ sub product
 		(map { cases_of('stray', $_, 'stray') } @STRAY_FILES),
 		(map { cases_of('off', [ @$_, only => 'one' ], 'off', qw(stopped power-cut)) }
 		    @WHILE_OFF),
+		(map { cases_of('silent', [ @$_, only => 'one', evidence => 'pages' ], 'off',
+		    qw(running stopped power-cut)) } @SILENT),
 		(map { cases_of('pg_ctl', $_, 'command') } @COMMANDS));
 
 	for my $kind (keys %FILES) {

@@ -180,6 +180,7 @@ sub change_while_off
 {
 	my ($t, $case, $node) = @_;
 	my $table = $t->as_admin($node, q{SELECT pg_relation_filepath('orders')});
+	my @off = $case->{action} eq 'running' ? () : $t->nodes;
 	my $shell = sub {
 		$t->run_ok(60, $t->on_host($node->name), "TABLE=$table",
 		    "PATH=$SabotageTest::BIN:$ENV{PATH}", 'sh', '-c', "cd ${\ $node->dir} && $_[0]");
@@ -191,12 +192,10 @@ sub change_while_off
 	$t->run_everywhere([ 'INSERT INTO orders SELECT n, md5(n::text) FROM ' .
 	    'generate_series(1001, ' . SabotageTest::ORDERS . ') n' ]);
 	$t->shut_down if $case->{action} eq 'stopped';
-	$t->power_off($t->nodes);
-	# No host boots within the second in which a write may still be the server's.
-	my $off = FailoverdTest::now();
-	$t->wait_until(sub { FailoverdTest::now() > $off + 1.2 }, 10, 'the boot');
-	$shell->($case->{what});
-	$t->boot($_) for $t->nodes;
+	$t->power_off(@off) if @off;
+	$shell->($case->{kind} ne 'silent' || $case->{first} ? $case->{what} :
+	    "cp -p data/\$TABLE good && $case->{what} && ! cmp -s good data/\$TABLE && touch -r good data/\$TABLE");
+	$t->boot($_) for @off;
 	return any_of();
 }
 

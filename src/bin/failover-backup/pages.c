@@ -21,22 +21,21 @@ static int
 verify_file(struct backup_run *run, const char *name,
     const struct page_format *format)
 {
-	struct page_place place = { 0 };
-	int64_t budget = INT64_MAX, failed = -1;
+	struct page_scan scan = { .budget = INT64_MAX };
 	enum page_result result;
-	lsn_t lsn;
+	int64_t failed = -1;
 
 	if (name[0] == '\0' || strstr(name, "..") != NULL ||
-	    strlen(name) >= sizeof(place.file))
+	    strlen(name) >= sizeof(scan.place.file))
 		return fail(run->errmsg,
 		    "\"%s\" is not a file of the "
 		    "database, so its page checksums cannot be verified",
 		    name);
-	memcpy(place.file, name, strlen(name));
-	while ((result = page_scan_file(run->pg.data_dir, format, &place,
-		    &budget, &lsn, run->errmsg)) == PAGE_BAD &&
-	    place.block != failed) {
-		failed = place.block;
+	memcpy(scan.place.file, name, strlen(name));
+	while ((result = page_scan_file(run->pg.data_dir, format, &scan,
+		    run->errmsg)) == PAGE_BAD &&
+	    scan.place.block != failed) {
+		failed = scan.place.block;
 		clock_pause_ms(REREAD_MS);
 	}
 	return result == PAGE_FAILED ? -1 : result == PAGE_BAD;

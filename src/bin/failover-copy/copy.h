@@ -70,7 +70,8 @@ struct copy {
 	const struct data_rule *rule;	/* tells the host's files, which stay as
 				 * they are; NULL = it has none */
 
-	/* These three belong to verify_pages.c. */
+	/* These four belong to verify_pages.c. */
+	lsn_t shared_end;	/* The pages here have the source's history so far. */
 	bool accepts_corrupt, met_corrupt;
 	struct page_format format;
 

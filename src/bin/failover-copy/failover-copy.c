@@ -31,11 +31,12 @@ usage(void)
 {
 	fprintf(stderr, "usage: failover-copy -D DIRECTORY -S SLOT "
 	    "[-l DIRECTORY] [-P FILE]\n"
-	    "                      [-k FILE] [-r KB] [-acg] CONNINFO\n"
+	    "                      [-k FILE] [-r KB] [-s LSN] [-acg] CONNINFO\n"
 	    "       failover-copy -b -P FILE CONNINFO PROGRAM "
 	    "[ARGUMENT ...]\n"
-	    "       failover-copy -D DIRECTORY [-k FILE] [-P FILE] [-Cc] -w FILE "
-	    "CONNINFO\n");
+	    "       failover-copy -D DIRECTORY [-k FILE] [-P FILE] [-s LSN] "
+	    "[-Cc]\n"
+	    "                      -w FILE CONNINFO\n");
 	exit(EXIT_USAGE_ERROR);
 }
 
@@ -385,7 +386,7 @@ main(int argc, char **argv)
 	bool whole = false;
 	int option, rc;
 
-	while ((option = getopt(argc, argv, "+CD:S:abcgk:l:r:P:w:")) != -1) {
+	while ((option = getopt(argc, argv, "+CD:S:abcgk:l:r:s:P:w:")) != -1) {
 		if (option == 'D')
 			copy.data_dir = optarg;
 		else if (option == 'C')
@@ -411,8 +412,8 @@ main(int argc, char **argv)
 		else if (option == 'w') {
 			conf = optarg;
 			copy.stage = &stage;
-		}
-		else
+		} else if (option != 's' ||
+		    lsn_parse(optarg, &copy.shared_end) != 0)
 			usage();
 	}
 	/* An older agent names pg_rewind after the CONNINFO of a rewind. */

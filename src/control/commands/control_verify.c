@@ -2,6 +2,8 @@
  * control_verify.c - has a node verify its pages, and ends the warning about
  * indexes that another collation version may have damaged.
  */
+#include <string.h>
+
 #include "../control_internal.h"
 #include "core/corruption.h"
 #include "core/shorten.h"
@@ -9,48 +11,85 @@
 #include "health/check.h"
 #include "lib/clock.h"
 
-static void
-await_read(struct request *r)
+/* An agent runs a round at least every ten seconds while its server answers. */
+#define SILENT_MS 30000
+
+static bool
+is_step(const struct request *r, const char *step)
+{
+	return strcmp(request_text_arg(r, "step"), step) == 0;
+}
+
+/* Returns what keeps the node from reading, or NULL. */
+static const char *
+find_obstacle(const struct request *r)
 {
 	const struct page_watch *watch = r->parts->pages;
-	const char *node = r->local->conf.node;
+	const struct damage_finding *damage =
+	    &r->server->disks.files.damage.certain;
+
+	if (!request_has_postgres(r))
+		return "PostgreSQL is not running";
+	if (damage->kind != DAMAGE_NONE)
+		return damage->text;
+	if (request_has_waited(r, SILENT_MS) &&
+	    background_is_due(&watch->rounds, r->local->now, SILENT_MS))
+		return "PostgreSQL does not answer";
+	return NULL;
+}
+
+/* A finding may already have led to a switchover or a copy, which stop the read. */
+static void
+await_result(struct request *r)
+{
+	const struct page_watch *watch = r->parts->pages;
+	const char *node = r->local->conf.node, *obstacle = find_obstacle(r);
 	struct check_finding finding = { 0 };
 	struct report report = { 0 };
+	const struct report_integrity *part = &report.more.integrity;
 
 	page_watch_fill_report(watch, &report);
 	check_judge_pages(&r->local->state, node, &report, &finding);
-	if (!request_has_postgres(r))
-		request_fail(r, "The read goes on when PostgreSQL runs again.",
-		    "%s: PostgreSQL has stopped", node);
-	else if (r->server->disks.files.damage.certain.kind != DAMAGE_NONE)
+	if ((obstacle != NULL || !part->is_reading) &&
+	    finding.level >= CHECK_WARN)
+		request_answer(r, EXIT_DEGRADED, finding.fix, "%s: %s", node,
+		    finding.text);
+	else if (obstacle != NULL)
 		request_fail(r, "Run failoverctl status.", "%s: %s", node,
-		    r->server->disks.files.damage.certain.text);
-	else if (!report.more.integrity.is_reading &&
-	    finding.level < CHECK_WARN && report.more.integrity.text[0] != '\0')
-		request_fail(r, NULL, "%s: %s", node,
-		    report.more.integrity.text);
-	else if (!report.more.integrity.is_reading)
-		request_answer(r,
-		    finding.level < CHECK_WARN ? EXIT_DONE : EXIT_DEGRADED,
-		    finding.level < CHECK_WARN ? NULL : finding.fix, "%s: %s",
-		    node, finding.text);
+		    obstacle);
+	else if (is_step(r, "begin") &&
+	    (!watch->is_beginning || !request_flag_arg(r, "waits")))
+		request_done(r, NULL, "%s has begun to read its pages", node);
+	else if (!part->is_reading && part->text[0] != '\0')
+		request_fail(r, NULL, "%s: %s", node, part->text);
+	else if (!part->is_reading)
+		request_done(r, NULL, "%s: %s", node, finding.text);
 	else if (watch->rounds.error[0] != '\0')
 		request_fail(r, NULL, "%s: %s", node, watch->rounds.error);
 	else
 		request_progress(r,
-		    PATH_FORMAT("verifying the pages of %s", node));
+		    PATH_FORMAT("%s the pages of %s",
+			is_step(r, "compare") ? "comparing" : "verifying",
+			node));
 }
 
+/* Without a step, the node reads its pages and compares them at once. */
 void
 control_verify(struct request *r)
 {
-	if (!request_has_postgres(r)) {
+	const bool is_whole = is_step(r, "");
+
+	if (request_has_postgres(r) && (is_whole || is_step(r, "begin")))
+		page_watch_ask(r->parts->pages, READ_REQUESTED,
+		    clock_wall_us());
+	if (request_has_postgres(r) && (is_whole || is_step(r, "compare")))
+		page_watch_compare(r->parts->pages, false);
+	if (request_has_postgres(r) ||
+	    r->parts->pages->found.pages == PAGES_CORRUPT)
+		request_wait(r, await_result);
+	else
 		request_refuse(r, NULL, "PostgreSQL is not running on %s",
 		    r->local->conf.node);
-		return;
-	}
-	page_watch_ask(r->parts->pages, READ_REQUESTED, clock_wall_us());
-	request_wait(r, await_read);
 }
 
 void
@@ -60,9 +99,13 @@ control_verify_start(struct request *r)
 	    READ_REQUESTED :
 	    READ_ROUTINE;
 
-	page_watch_ask(r->parts->pages,
-	    request_flag_arg(r, "suspected") ? READ_SUSPECTED : otherwise,
-	    json_number_of(r->args, "due_us"));
+	if (request_flag_arg(r, "compare"))
+		page_watch_compare(r->parts->pages, true);
+	else
+		page_watch_ask(r->parts->pages,
+		    request_flag_arg(r, "suspected") ? READ_SUSPECTED :
+						       otherwise,
+		    json_number_of(r->args, "due_us"));
 	request_done(r, NULL, "the pages will be verified");
 }
 

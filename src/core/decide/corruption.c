@@ -66,6 +66,78 @@ present_report(const struct state *state, const struct view *view,
 	    NULL;
 }
 
+static struct peer_pages
+peer_of(const struct report *report, uint32_t member_id)
+{
+	const struct report_comparison *part = &report->more.comparison;
+
+	for (uint32_t i = 0; i < part->count; i++)
+		if (part->peers[i].member_id == member_id)
+			return part->peers[i];
+	return (struct peer_pages){ 0 };
+}
+
+bool
+corruption_has_better(const struct report *report, uint32_t other_id)
+{
+	return peer_of(report, other_id).has_better;
+}
+
+/* A node whose clock is behind would never seem to have ended a read in time. */
+static bool
+has_read_since(const struct report *report, int64_t at_us)
+{
+	return report->more.integrity.verified_us >= at_us ||
+	    report->more.integrity.asked_us >= at_us;
+}
+
+static bool
+has_list(const struct report *report)
+{
+	return report != NULL && report->pg_state == PG_RUNNING &&
+	    report->more.comparison.list_us != 0;
+}
+
+static bool
+is_compared_with(const struct report *report, const struct report *other)
+{
+	return peer_of(report, other->member_id).list_us ==
+	    other->more.comparison.list_us;
+}
+
+bool
+corruption_may_overwrite(const struct report *primary,
+    const struct report *standby)
+{
+	return primary->more.integrity.pages == PAGES_SOUND &&
+	    (!standby->more.comparison.is_disputed ||
+		RULE_OFF("disputed-standby-kept")) &&
+	    (RULE_OFF("primary-proved-first") ||
+		(!primary->more.integrity.is_reading &&
+		    has_read_since(primary, standby->more.integrity.found_us) &&
+		    has_list(standby) && is_compared_with(primary, standby)));
+}
+
+bool
+corruption_is_to_compare(const struct state *state, const struct view *view,
+    monotime_t now, const struct member *member)
+{
+	const struct report *own = present_report(state, view, now, member);
+
+	if (!has_list(own) || own->more.integrity.is_reading ||
+	    state_phase(state) != REIGN_OPEN)
+		return false;
+	for (uint32_t i = 0; i < state->member_count; i++) {
+		const struct report *other = present_report(state, view, now,
+		    &state->members[i]);
+
+		if (other != own && has_list(other) &&
+		    !is_compared_with(own, other))
+			return true;
+	}
+	return false;
+}
+
 bool
 corruption_refuses_copy(const struct state *state, const struct view *view,
     monotime_t now, uint32_t source_id, const struct member **sound)
@@ -82,8 +154,11 @@ corruption_refuses_copy(const struct state *state, const struct view *view,
 		const struct report *report = present_report(state, view, now,
 		    member);
 
-		if (report != NULL && !corruption_is_reported(report) &&
-		    !damage_is_reported(report) &&
+		if (report != NULL &&
+		    ((!corruption_is_reported(report) &&
+			 !damage_is_reported(report)) ||
+			(corruption_has_better(&source->report, member->id) &&
+			    !RULE_OFF("last-good-page-kept"))) &&
 		    report->pg_state != PG_ABSENT &&
 		    report->more.copy != COPY_BROKEN &&
 		    (*sound == NULL || report->receiver_streaming))
@@ -117,7 +192,7 @@ corruption_next_reader(const struct state *state, const struct view *view,
 	struct schedule schedule = { 0 };
 	char text[SETTING_TEXT_MAX];
 	int64_t found_us = 0, due_us;
-	bool is_reading = false;
+	bool is_reading = false, is_urgent = false;
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < state->member_count; i++) {
@@ -129,15 +204,16 @@ corruption_next_reader(const struct state *state, const struct view *view,
 			continue;
 		reports[count++] = report;
 		is_reading |= report->more.integrity.is_reading;
-		if (report->more.integrity.pages == PAGES_CORRUPT &&
-		    report->more.integrity.found_us > found_us)
+		is_urgent |= corruption_is_reported(report);
+		if (report->more.integrity.found_us > found_us)
 			found_us = report->more.integrity.found_us;
 	}
 	for (uint32_t i = 0; i < count; i++)
 		if (reports[i]->more.integrity.pages == PAGES_SOUND &&
-		    reports[i]->more.integrity.asked_us < found_us)
+		    !reports[i]->more.integrity.is_reading &&
+		    !has_read_since(reports[i], found_us))
 			return (struct page_turn){ reports[i]->member_id,
-				found_us, true };
+				found_us, is_urgent };
 	(void)schedule_parse(setting_text(setting_named("verify_schedule"),
 				 &state->settings, text),
 	    &schedule);

@@ -872,6 +872,8 @@ static const struct {
 	    "the operator ordered a failover -> start it" },
 	{ IN(REIGN_OPEN), decide_unreached,
 	    "clients cannot reach the primary -> replace the primary" },
+	{ IN(REIGN_OPEN), decide_corrupt_primary,
+	    "the primary has corrupt pages -> switch over to a sound standby" },
 	{ IN(REIGN_OPEN), decide_restore,
 	    "a database restored from backup was accepted -> continue "
 	    "switching the cluster to it" },

@@ -1,10 +1,11 @@
 /*
  * decide_damage.c - replaces a running primary that is missing files, has a
- * full disk, or refuses new sessions because of a local fault.
+ * full disk or corrupt pages, or refuses new sessions because of a local fault.
  *
  * The primary must never be stopped unless a standby without that fault can
  * take over, and never for a cause that is replicated to the standbys.
  */
+#include "core/corruption.h"
 #include "core/damage.h"
 #include "core/mutant.h"
 #include "core/reach.h"
@@ -193,6 +194,58 @@ decide_damaged(const struct facts *f, struct decision *d, struct trace *trace)
 	wait = why_wait(f, damaged);
 	if (wait == NULL)
 		return hand_over(f, d, problem, trace);
+	trace_add(trace, "-> %s", wait);
+	return false;
+}
+
+/* Returns the reason to wait, or NULL if the target may take over now. */
+static const char *
+why_keep_corrupt(const struct facts *f, uint32_t target)
+{
+	if (f->paused)
+		return "no action: automatic failover is paused";
+	if (f->primary->report.more.comparison.is_disputed)
+		return "no action: another node has the primary's version too";
+	if (f->job != NULL && f->job->step != JOB_STEP_AT)
+		return "waiting for the running job";
+	if (decide_has_just_begun(f))
+		return "waiting: the primary or the coordinator has only just "
+		       "taken over";
+	if (!can_serve(f, target) ||
+	    corruption_is_reported(&view_of(f->in->view, target)->report) ||
+	    (!corruption_has_better(&f->primary->report, target) &&
+		!RULE_OFF("successor-has-page")))
+		return "no action: no standby that could take over is sound";
+	if (decide_slot_is_at_risk(f))
+		return "no action: a switchover could lose a logical slot";
+	return NULL;
+}
+
+/*
+ * A write to a page that is zeroed or outdated would replace the standbys' good
+ * one, so the successor is not given the time to read all its pages.  The primary
+ * still commits, which is why no failover follows a switchover that has failed.
+ */
+bool
+decide_corrupt_primary(const struct facts *f, struct decision *d,
+    struct trace *trace)
+{
+	char problem[TEXT_MAX_LEN + 1];
+	const char *wait;
+	uint32_t target;
+
+	if (!decide_primary_serves(f) ||
+	    f->primary->report.more.integrity.pages != PAGES_CORRUPT ||
+	    RULE_OFF("corrupt-hands-over"))
+		return false;
+	target = decide_successor(f->in);
+	shorten_format(problem, sizeof(problem), "it has corrupt pages in %s",
+	    f->primary->report.more.integrity.text);
+	trace_add(trace, "primary %s has corrupt pages", f->reign->name);
+	wait = why_keep_corrupt(f, target);
+	if (wait == NULL)
+		return decide_repair_by_switchover(f, d, target, problem,
+		    trace);
 	trace_add(trace, "-> %s", wait);
 	return false;
 }

@@ -557,6 +557,42 @@ is_in_vain(const struct member *member, const struct report *report,
 	    report->pg_state != PG_CLONING && !RULE_OFF("copied-in-vain");
 }
 
+/*
+ * A copy that has left the same pages corrupt is not made again.  A delayed standby
+ * would lose the past that it is kept for.
+ */
+static bool
+has_pages_to_repair(const struct facts *f, const struct member *member,
+    const struct report *report)
+{
+	return report->more.integrity.pages == PAGES_CORRUPT &&
+	    report->more.integrity.found_us > member->reclone_us &&
+	    member->maintenance_us == 0 && member->apply_delay_ms == 0 &&
+	    f->job == NULL && !decide_commits_need(f, member) &&
+	    corruption_may_overwrite(&f->primary->report, report) &&
+	    !RULE_OFF("corrupt-standby-repaired");
+}
+
+/* Returns why the member is cloned again, which may be stored in text. */
+static const char *
+reclone_cause(const struct report *report, const char *lacks,
+    char text[TEXT_MAX_LEN + 1])
+{
+	if (damage_is_reported(report) && report->more.doubt.kind == DOUBT_NONE)
+		return report->more.health.damage_text;
+	if (lacks != NULL)
+		return lacks;
+	if (report->plan != REJOIN_RECLONE) {
+		shorten_format(text, TEXT_MAX_LEN + 1, "it has corrupt pages in %s",
+		    report->more.integrity.text);
+		return text;
+	}
+	return report->order_result != ORDER_FAILED &&
+	    report->more.remedy.trouble != TROUBLE_NONE ?
+	    "it makes no progress, and nothing else has helped" :
+	    report->message;
+}
+
 static bool
 reclone_member(const struct facts *f, struct decision *d,
     const struct member *member, const struct hearing *hearing,
@@ -565,13 +601,15 @@ reclone_member(const struct facts *f, struct decision *d,
 	const struct report *report = &hearing->report;
 	const char *lacks = rejoin_lacks_wal(f->state, f->in->view, member,
 	    f->in->now, f->in->time_us);
-	char event[TEXT_MAX_LEN + 1], hold[COPIES_TEXT_MAX];
+	char event[TEXT_MAX_LEN + 1], cause[TEXT_MAX_LEN + 1];
+	char hold[COPIES_TEXT_MAX];
 	const struct member *sound;
 	const bool is_refused = corruption_refuses_copy(f->state, f->in->view,
 	    f->in->now, f->reign->primary_id, &sound);
 
-	/* With its old data it may stream again, and then take over. */
-	if (is_refused && member->reclone != 0 &&
+	/* With its old data it may stream again, be compared, and take over. */
+	if ((is_refused || report->more.comparison.has_refused_copy) &&
+	    member->reclone != 0 &&
 	    report->cloned != member->reclone &&
 	    report->order_result == ORDER_FAILED &&
 	    (report->more.copy == COPY_WHOLE || report->more.copy == COPY_KEPT) &&
@@ -589,11 +627,12 @@ reclone_member(const struct facts *f, struct decision *d,
 		return want_reclone(f, d, member, report->cloned,
 		    "was cloned again and is streaming");
 	}
-	if ((report->plan != REJOIN_RECLONE && lacks == NULL) ||
+	if ((report->plan != REJOIN_RECLONE && lacks == NULL &&
+	    !has_pages_to_repair(f, member, report)) ||
 	    f->state->settings.reclone != RECLONE_AUTOMATIC || f->paused)
 		return false;
 	if (is_refused) {
-		trace_add(trace, "the primary has corrupt pages, and %s has none "
+		trace_add(trace, "the primary has corrupt pages, unlike %s "
 		    "-> %s is not cloned again", sound->name, member->name);
 		return false;
 	}
@@ -623,13 +662,7 @@ reclone_member(const struct facts *f, struct decision *d,
 	}
 	trace_add(trace, "%s cannot rejoin by itself -> clone it again",
 	    member->name);
-	word_reclone(event, damage_is_reported(report) &&
-	    report->more.doubt.kind == DOUBT_NONE ?
-	    report->more.health.damage_text :
-	    lacks != NULL ? lacks : report->order_result != ORDER_FAILED &&
-	    report->more.remedy.trouble != TROUBLE_NONE ?
-	    "it makes no progress, and nothing else has helped" :
-	    report->message);
+	word_reclone(event, reclone_cause(report, lacks, cause));
 	return want_reclone(f, d, member, 0, event);
 }
 

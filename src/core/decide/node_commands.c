@@ -43,8 +43,8 @@ node_judge_source(const struct decide_input *in, uint32_t source_id,
 	    verdict_refuse(verdict,
 		"Run failoverctl status for the repair. To copy the damage "
 		"too, run failoverctl config set copy_corrupt_pages=on.",
-		"%s has corrupt pages and is not copied, because %s is not "
-		"known to have any",
+		"%s has corrupt pages and is not copied, because %s may have "
+		"them intact",
 		state_name(source_id, in->state), sound->name);
 }
 

@@ -99,3 +99,19 @@ member_address_is_mistaken(const struct local *local)
 			return true;
 	return false;
 }
+
+void
+member_address_conninfo(const struct server *server,
+    const struct member *member, char conninfo[POSTGRES_CONNINFO_MAX])
+{
+	char host[ADDRESS_MAX_LEN + 1], port[16], errmsg[ERRMSG_MAX];
+	struct postgres pg = server->pg;
+
+	pg.tls = server->local->state.settings.tls;
+	conninfo[0] = '\0';
+	if (member != NULL && !member_address_is_taken(server, member) &&
+	    member_address_host(member, host, port))
+		(void)postgres_conninfo(&pg, host,
+		    member_address_number(server, member), port, "failoverd",
+		    NULL, conninfo, errmsg);
+}

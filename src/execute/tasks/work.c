@@ -123,7 +123,7 @@ kill_stray(const struct postgres *pg, const struct stray_work *stray,
 	if (guard_kill_stray(&stray->process, KILL_MS, errmsg) != 0)
 		return -1;
 	if (stray->is_restart)
-		(void)file_record_forget(pg->state_dir, errmsg);
+		(void)file_record_accept(pg->state_dir, errmsg);
 	return 0;
 }
 
@@ -205,7 +205,7 @@ work_run(struct task *task)
 	case TASK_KILL_STRAY:
 		return kill_stray(pg, work, errmsg);
 	case TASK_ACCEPT_FILES:
-		return file_record_forget(pg->state_dir, errmsg);
+		return file_record_accept(pg->state_dir, errmsg);
 	default:
 		return fail(errmsg, "unexpected kind of worker task: %d",
 		    (int)task->kind);

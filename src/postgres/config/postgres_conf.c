@@ -25,6 +25,7 @@
 #include "lib/file.h"
 #include "lib/file_shared.h"
 #include "lib/log.h"
+#include "postgres/page_list.h"
 #include "postgres/command_line.h"
 #include "postgres/postgres_cluster_files.h"
 #include "postgres/postgres_fallback.h"
@@ -485,6 +486,7 @@ postgres_give_back(const struct postgres *pg, char *changes,
 		file_remove(files.auto_before, errmsg) != 0))
 		return -1;
 	say_archive_command(pg, &list);
+	(void)unlink(PATH_JOIN(pg->data_dir, PAGE_LIST_FILE));
 	if (change_file(&list, files.config, give_back_config, NULL) != 0 ||
 	    cluster_files_remove(pg, errmsg) != 0)
 		return -1;

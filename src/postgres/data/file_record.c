@@ -130,6 +130,22 @@ file_record_forget(const char *state_dir, char *errmsg)
 	return result;
 }
 
+/* A full disk must not keep the server from starting. */
+static void
+note_unproved(const char *state_dir)
+{
+	char ignored[ERRMSG_MAX];
+
+	(void)marker_write(state_dir, MARKER_UNPROVED, "", ignored);
+}
+
+int
+file_record_accept(const char *state_dir, char *errmsg)
+{
+	note_unproved(state_dir);
+	return file_record_forget(state_dir, errmsg);
+}
+
 int
 file_record_read_doubt(const struct postgres *pg, struct file_verdict *verdict,
     char *errmsg)
@@ -277,6 +293,7 @@ struct examination {
 	json_t *record;
 	/* The guard ran, and did not see the server end. */
 	bool end_was_missed;
+	bool end_was_seen;
 	int64_t alive_ns; /* the last sign of life */
 	/* These are for struct file_survey, by this host's clock. */
 	int64_t written_after_ns, touched_after_ns;
@@ -309,7 +326,8 @@ find_end(struct examination *exam)
 	/* An older sign is that of an earlier server, or of a guard that hangs. */
 	if (sign_ns > 0 && plus(sign_ns, KILLED_SLACK_NS) > exam->alive_ns) {
 		exam->alive_ns = sign_ns;
-		exam->end_was_missed = !text_starts(rest, " 1");
+		exam->end_was_seen = text_starts(rest, " 1");
+		exam->end_was_missed = !exam->end_was_seen;
 		end_ns = plus(sign_ns,
 		    !exam->end_was_missed ? ENDED_SLACK_NS :
 			is_same_boot	  ? KILLED_SLACK_NS :
@@ -533,9 +551,14 @@ examine(struct examination *exam, enum file_scrutiny scrutiny,
 		return -1;
 	if (scrutiny == FILES_EXAMINE)
 		verdict->doubt.kind = doubt_judge(&exam->evidence);
-	if (verdict->doubt.kind != DOUBT_NONE)
+	if (verdict->doubt.kind != DOUBT_NONE) {
 		describe(exam, &control, verdict);
-	else if (!exam->evidence.is_as_listed)
+		return 0;
+	}
+	if (!exam->evidence.was_listed && !exam->end_was_seen &&
+	    !control.shut_down)
+		note_unproved(pg->state_dir);
+	if (!exam->evidence.is_as_listed)
 		store_digest(exam, &control);
 	return 0;
 }

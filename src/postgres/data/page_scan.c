@@ -10,15 +10,36 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/mutant.h"
+
 #define LANES	    32
 #define LANE_PRIME  16777619U
 #define VALID_FLAGS 7U /* PD_VALID_FLAG_BITS */
 #define CHUNK_BYTES (8 * PAGE_BYTES_MAX)
 
+/* The rest of the header follows, up to the line pointers at ITEMS_OFFSET. */
 struct page_header {
 	uint32_t lsn_high, lsn_low;
 	uint16_t checksum, flags, lower, upper, special;
 };
+
+#define ITEMS_OFFSET 24
+
+/* This is ItemIdData of storage/itemid.h. */
+struct line_pointer {
+	unsigned offset : 15, state : 2, len : 15;
+};
+
+/* This is HeapTupleHeaderData of access/htup_details.h, up to the data. */
+struct row_header {
+	uint32_t xmin, xmax, command;
+	uint16_t successor[3], infomask2, infomask;
+};
+
+#define ROW_DATA_OFFSET (offsetof(struct row_header, infomask) + 2)
+#define ROW_IS_FROZEN	0x300U
+/* The flags of an index page, some of which are hints, are in its last bytes. */
+#define INDEX_FLAG_BYTES 4U
 
 static uint16_t
 page_checksum(const uint8_t *page, size_t bytes, uint32_t block)
@@ -59,6 +80,29 @@ is_zero(const uint8_t *bytes, size_t len)
 	return bytes[0] == 0 && memcmp(bytes, bytes + 1, len - 1) == 0;
 }
 
+static const char *
+fork_of(const char *file)
+{
+	const char *slash = strrchr(file, '/');
+
+	return strchrnul(slash != NULL ? slash : file, '_');
+}
+
+bool
+page_is_in_main_fork(const char *file)
+{
+	return fork_of(file)[0] == '\0';
+}
+
+lsn_t
+page_lsn(const void *page)
+{
+	struct page_header header;
+
+	memcpy(&header, page, sizeof(header));
+	return (lsn_t){ (uint64_t)header.lsn_high << 32 | header.lsn_low };
+}
+
 bool
 page_is_sound(const struct page_format *format, const char *file,
     uint32_t block, const void *page)
@@ -66,6 +110,9 @@ page_is_sound(const struct page_format *format, const char *file,
 	const char *dot = strrchr(file, '.');
 	struct page_header header;
 
+	if (strncmp(fork_of(file), "_fsm", 4) == 0 ||
+	    strncmp(fork_of(file), "_vm", 3) == 0)
+		return true;
 	memcpy(&header, page, sizeof(header));
 	if (header.upper == 0)
 		return is_zero(page, format->bytes);
@@ -78,35 +125,131 @@ page_is_sound(const struct page_format *format, const char *file,
 		header.checksum == page_checksum(page, format->bytes, block));
 }
 
+/* ---- two versions of a page ---- */
+
+/* Replay restores neither the command ID nor every bit of the infomask. */
+static bool
+is_same_row(const uint8_t *a, const uint8_t *b, size_t len)
+{
+	struct row_header x, y;
+
+	if (len < sizeof(x))
+		return true;
+	memcpy(&x, a, sizeof(x));
+	memcpy(&y, b, sizeof(y));
+	return x.xmin == y.xmin && x.xmax == y.xmax &&
+	    ((x.infomask & ROW_IS_FROZEN) == ROW_IS_FROZEN) ==
+	    ((y.infomask & ROW_IS_FROZEN) == ROW_IS_FROZEN) &&
+	    memcmp(a + ROW_DATA_OFFSET, b + ROW_DATA_OFFSET,
+		len - ROW_DATA_OFFSET) == 0;
+}
+
+/* The state of a line pointer is a hint in an index.  See also bufmask.c. */
+static bool
+has_same_contents(const struct page_format *format, const uint8_t *a,
+    const uint8_t *b)
+{
+	struct page_header x, y;
+	struct line_pointer p, q;
+
+	memcpy(&x, a, sizeof(x));
+	memcpy(&y, b, sizeof(y));
+	if (x.lower != y.lower || x.upper != y.upper ||
+	    x.special != y.special || x.lower > x.upper ||
+	    x.upper > format->bytes)
+		return false;
+	for (size_t at = ITEMS_OFFSET; at + sizeof(p) <= x.lower;
+	     at += sizeof(p)) {
+		memcpy(&p, a + at, sizeof(p));
+		memcpy(&q, b + at, sizeof(q));
+		if (p.offset != q.offset || p.len != q.len ||
+		    (x.special == format->bytes &&
+			(p.state != q.state ||
+			    (uint32_t)p.offset + p.len > format->bytes ||
+			    !is_same_row(a + p.offset, b + p.offset, p.len))))
+			return false;
+	}
+	return x.special == format->bytes ||
+	    x.upper + INDEX_FLAG_BYTES > format->bytes ||
+	    memcmp(a + x.upper, b + x.upper,
+		format->bytes - INDEX_FLAG_BYTES - x.upper) == 0;
+}
+
+bool
+page_is_behind(const struct page_format *format, const void *page,
+    const void *other)
+{
+	return page_lsn(page).value < page_lsn(other).value &&
+	    (!has_same_contents(format, page, other) ||
+		RULE_OFF("hints-are-no-change"));
+}
+
+/* A row keeps its number and its xmin, and an index entry mostly its place. */
+bool
+page_shares_item(const struct page_format *format, const uint8_t *page,
+    const uint8_t *other)
+{
+	struct page_header x;
+	struct line_pointer p, q;
+
+	memcpy(&x, page, sizeof(x));
+	for (size_t at = ITEMS_OFFSET;
+	     at + sizeof(p) <= x.lower && x.lower <= format->bytes;
+	     at += sizeof(p)) {
+		const bool is_row = x.special == format->bytes;
+		const size_t skipped = is_row ? ROW_DATA_OFFSET : 0;
+
+		memcpy(&p, page + at, sizeof(p));
+		memcpy(&q, other + at, sizeof(q));
+		if (!is_row)
+			q = p;
+		if (p.len >= skipped + sizeof(uint32_t) && p.len == q.len &&
+		    (uint32_t)p.offset + p.len <= format->bytes &&
+		    (uint32_t)q.offset + q.len <= format->bytes &&
+		    memcmp(page + p.offset, other + q.offset,
+			sizeof(uint32_t)) == 0 &&
+		    memcmp(page + p.offset + skipped,
+			other + q.offset + skipped, p.len - skipped) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* ---- reading ---- */
+
 /* Returns the number of sound bytes.  A full disk can leave half a new page. */
 static size_t
-verify_chunk(const struct page_format *format, struct page_place *place,
+verify_chunk(const struct page_format *format, struct page_scan *scan,
     const uint8_t *chunk, size_t len)
 {
+	struct page_place *place = &scan->place;
 	size_t at = 0;
 
-	for (; at < len; at += format->bytes, place->block++)
-		if (len - at < format->bytes ?
-			!is_zero(chunk + at, len - at) :
-			!page_is_sound(format, place->file, place->block,
-			    chunk + at))
+	for (; at < len; at += format->bytes, place->block++) {
+		const bool is_whole = len - at >= format->bytes;
+
+		if (is_whole ? !page_is_sound(format, place->file, place->block,
+				   chunk + at) :
+			       !is_zero(chunk + at, len - at))
 			break;
+		if (scan->lsns != NULL && is_whole)
+			scan->lsns[scan->count++] = page_lsn(chunk + at);
+	}
 	return at;
 }
 
 static enum page_result
-scan_pages(int fd, const struct page_format *format, struct page_place *place,
-    int64_t *budget, lsn_t *lsn)
+scan_pages(int fd, const struct page_format *format, struct page_scan *scan)
 {
 	alignas(4096) uint8_t chunk[CHUNK_BYTES];
-	struct page_header header;
 	size_t size = sizeof(chunk), sound;
 
-	while (*budget > 0) {
+	while (scan->budget > 0 &&
+	    scan->count + size / format->bytes <= PAGE_LSNS_MAX) {
 		const ssize_t got = pread(fd, chunk, size,
-		    (off_t)place->block * format->bytes);
+		    (off_t)scan->place.block * format->bytes);
 
-		*budget -= got > format->bytes ? got : format->bytes;
+		scan->budget -= got > format->bytes ? got : format->bytes;
 		if (got == 0)
 			return PAGE_FILE_ENDED;
 		if (got < 0 && size == format->bytes)
@@ -117,33 +260,60 @@ scan_pages(int fd, const struct page_format *format, struct page_place *place,
 			size = format->bytes;
 			continue;
 		}
-		sound = verify_chunk(format, place, chunk, (size_t)got);
-		if (sound + sizeof(header) <= (size_t)got) {
-			memcpy(&header, chunk + sound, sizeof(header));
-			lsn->value = (uint64_t)header.lsn_high << 32 |
-			    header.lsn_low;
-		}
+		sound = verify_chunk(format, scan, chunk, (size_t)got);
+		if (sound + sizeof(struct page_header) <= (size_t)got)
+			scan->bad_lsn = page_lsn(chunk + sound);
 		if (sound < (size_t)got)
 			return PAGE_BAD;
+		/* The LSNs must not go on behind half a page. */
+		if ((size_t)got % format->bytes != 0)
+			return PAGE_FILE_ENDED;
 	}
 	return PAGE_BUDGET_SPENT;
 }
 
 enum page_result
 page_scan_file(const char *data_dir, const struct page_format *format,
-    struct page_place *place, int64_t *budget, lsn_t *lsn, char *errmsg)
+    struct page_scan *scan, char *errmsg)
 {
-	const char *path = PATH_JOIN(data_dir, place->file);
+	const char *path = PATH_JOIN(data_dir, scan->place.file);
 	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	enum page_result result;
 
-	lsn->value = 0;
+	scan->bad_lsn.value = 0;
+	scan->count = 0;
 	if (fd == -1 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM))
 		return file_fail(errmsg, "open file", path);
 	if (fd == -1)
 		return errno == ENOENT ? PAGE_FILE_ENDED : PAGE_BAD;
 	(void)fcntl(fd, F_SETFL, O_DIRECT);
-	result = scan_pages(fd, format, place, budget, lsn);
+	result = scan_pages(fd, format, scan);
 	(void)close(fd);
 	return result;
+}
+
+int
+page_read(const char *data_dir, const struct page_format *format,
+    const struct page_place *place, uint8_t page[PAGE_BYTES_MAX], char *errmsg)
+{
+	alignas(4096) uint8_t aligned[PAGE_BYTES_MAX];
+	const char *path = PATH_JOIN(data_dir, place->file);
+	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	ssize_t got = -1;
+
+	memset(page, 0, PAGE_BYTES_MAX);
+	if (fd == -1)
+		return errno == ENOENT ? PAGE_ABSENT :
+					 file_fail(errmsg, "open file", path);
+	for (int tries = 0; tries < 2 && got < 0; tries++) {
+		(void)fcntl(fd, F_SETFL, tries == 0 ? O_DIRECT : 0);
+		got = pread(fd, aligned, format->bytes,
+		    (off_t)place->block * format->bytes);
+	}
+	if (got < 0)
+		file_fail(errmsg, "read file", path);
+	else
+		memcpy(page, aligned, (size_t)got);
+	(void)close(fd);
+	return (int)got;
 }

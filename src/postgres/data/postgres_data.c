@@ -125,6 +125,17 @@ postgres_basebackup_child(const struct postgres *pg, const char *program,
 	return 0;
 }
 
+static void
+add_page_options(struct arguments *args, const struct postgres_copy *copy)
+{
+	char text[LSN_TEXT_MAX];
+
+	if (copy->accepts_corrupt)
+		ARGUMENTS_ADD(args, "-c");
+	else if (lsn_is_known(copy->shared_end))
+		ARGUMENTS_ADD(args, "-s", lsn_format(copy->shared_end, text));
+}
+
 int
 postgres_delta_child(const struct postgres *pg, const char *program,
     const struct postgres_copy *copy, const char *like,
@@ -137,8 +148,7 @@ postgres_delta_child(const struct postgres *pg, const char *program,
 	    CLONE_NAME, "postgres", conninfo, errmsg) != 0)
 		return -1;
 	ARGUMENTS_ADD(args, program, "-D", pg->data_dir);
-	if (copy->accepts_corrupt)
-		ARGUMENTS_ADD(args, "-c");
+	add_page_options(args, copy);
 	if (copy->data_rule != NULL)
 		ARGUMENTS_ADD(args, "-k", copy->data_rule, "-g");
 	ARGUMENTS_ADD(args, "-S", copy->slot);
@@ -238,8 +248,7 @@ postgres_rewind_child(const struct postgres *pg, const char *program,
 	    "failoverd_rewind", "postgres", conninfo, errmsg) != 0)
 		return -1;
 	ARGUMENTS_ADD(args, program, "-D", pg->data_dir);
-	if (copy->accepts_corrupt)
-		ARGUMENTS_ADD(args, "-c");
+	add_page_options(args, copy);
 	if (copy->data_rule != NULL)
 		ARGUMENTS_ADD(args, "-k", copy->data_rule);
 	if (copy->compares)

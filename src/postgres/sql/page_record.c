@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/mutant.h"
@@ -15,40 +16,14 @@
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/marker.h"
+#include "page_catalog.h"
+#include "page_compare.h"
 #include "postgres/postgres_agent_access.h"
 #include "postgres/tablespaces.h"
 
 #define RELATION MATCH_NUMBER "?(_fsm|_vm|_init)?(." MATCH_NUMBER ")"
 
 #define SEARCH_AGAIN_US 60000000
-
-/* Selects the relation of file $1.  The first test only saves time. */
-#define SQL_HAS_FILE                                                           \
-	" c.relfilenode IN (0, substring($1, '.*/(\\d+)')::oid)"               \
-	" AND pg_relation_filepath(c.oid) = substring($1, '.*/\\d+')"
-#define SQL_SIZE(file) "coalesce((pg_stat_file(" file ", true)).size, -1)"
-
-/*
- * Lists a few relations, each with its file if that is lost.  An index that is built
- * has a page, a visibility map shrinks with its table, and PostgreSQL ignores the
- * segments behind one that is not full.
- */
-/* clang-format off */
-#define SQL_LOST(condition)                                                    \
-	"SELECT c.oid, CASE WHEN CASE " SQL_SIZE("file") " WHEN -1 THEN true"  \
-	"   WHEN 0 THEN relkind IN ('i', 'S') OR "                             \
-	     SQL_SIZE("file || '_vm'") " > 0 END"                              \
-	"  OR EXISTS (SELECT FROM pg_size_bytes("                              \
-	"    current_setting('segment_size')) bytes, generate_series(0,"       \
-	"    relpages * current_setting('block_size')::bigint / bytes) n"      \
-	"   WHERE CASE WHEN " SQL_SIZE("file || '.' || n + 1") " > 0 THEN "    \
-	     SQL_SIZE("concat(file, '.' || nullif(n, 0))") " < bytes END)"     \
-	" THEN file END FROM (SELECT * FROM pg_class c WHERE " condition       \
-	"  AND relpersistence = 'p' AND relam < 16384 AND NOT EXISTS"          \
-	"   (SELECT FROM pg_index WHERE indexrelid = c.oid AND NOT indisvalid)"\
-	"  ORDER BY oid LIMIT 1000) c, pg_relation_filepath(c.oid) file"       \
-	" ORDER BY c.oid"
-/* clang-format on */
 
 /* ---- the marker ---- */
 
@@ -79,6 +54,7 @@ load(struct page_record *record, const char *state_dir)
 		    &pages)) != 0)
 		record->wanted = READ_SUSPECTED;
 	record->overflowed = overflowed;
+	record->list_bytes = json_number_of(all, "list_bytes");
 	shorten_copy(record->next.file, sizeof(record->next.file), file);
 	json_object_foreach(pages, file, entry) {
 		struct bad_page *page = &record->pages[record->count];
@@ -89,6 +65,12 @@ load(struct page_record *record, const char *state_dir)
 		page->place.block = (uint32_t)json_number_of(entry, "block");
 		page->strikes = json_flag(entry, "corrupt") ? PAGE_STRIKES : 0;
 		page->is_lost = json_flag(entry, "lost");
+		page->is_zeroed = json_flag(entry, "zeroed");
+		page->wanted.value = (uint64_t)json_number_of(entry, "wanted");
+		shorten_copy(page->peer, sizeof(page->peer),
+		    json_text(entry, "peer"));
+		shorten_copy(page->ally, sizeof(page->ally),
+		    json_text(entry, "ally"));
 		record->count++;
 	}
 	json_decref(all);
@@ -102,14 +84,22 @@ save(struct page_record *record, const char *state_dir, char *errmsg)
 	char *text;
 	int result = 0;
 
-	for (size_t i = 0; i < record->count; i++)
-		json_object_set_new(pages, record->pages[i].place.file,
-		    json_pack("{s:b,s:i,s:b}", "lost", record->pages[i].is_lost,
-			"block", record->pages[i].place.block, "corrupt",
-			record->pages[i].strikes >= PAGE_STRIKES));
+	for (size_t i = 0; i < record->count; i++) {
+		const struct bad_page *page = &record->pages[i];
+
+		json_object_set_new(pages, page->place.file,
+		    json_pack("{s:b,s:i,s:b,s:b,s:I,s:s,s:s}", "lost",
+			page->is_lost, "block", page->place.block, "corrupt",
+			page->strikes >= PAGE_STRIKES, "zeroed",
+			page->is_zeroed, "wanted",
+			(json_int_t)page->wanted.value, "peer", page->peer,
+			"ally", page->ally));
+	}
 	all = json_pack(LAYOUT,
 	    MEMBERS(, record, record->overflowed, record->next.file,
 		record->next.block, pages));
+	json_object_set_new(all, "list_bytes",
+	    json_integer(record->list_bytes));
 	text = json_dumps(all, 0);
 	if (text == NULL)
 		result = fail(errmsg, "out of memory");
@@ -123,44 +113,12 @@ save(struct page_record *record, const char *state_dir, char *errmsg)
 
 /* ---- the listed pages ---- */
 
-/* Runs a query, with a file's name as $1, in the database of that file. */
-static PGresult *
-ask_about(const struct postgres *pg, const char *file, const char *sql)
-{
-	char errmsg[ERRMSG_MAX], database[64] = "";
-	PGconn *conn = postgres_connect(pg, SESSION_SUPERUSER, errmsg);
-	PGresult *row;
-
-	if (sql_value(conn,
-		"SELECT datname FROM pg_database"
-		" WHERE $1 ~ ('/' || oid || '/[^/]*$')",
-		file, database, sizeof(database), errmsg) == 0 &&
-	    database[0] != '\0') {
-		PQfinish(conn);
-		conn = postgres_connect_to(pg,
-		    (struct sql_target){ .database = database }, errmsg);
-	}
-	row = sql_query(conn, sql, file, errmsg);
-	PQfinish(conn);
-	return row;
-}
-
 /* The file's name has to do if the catalog cannot be read. */
 static void
 name_relation(const struct postgres *pg, struct bad_page *page)
 {
-	PGresult *row = ask_about(pg, page->place.file,
-	    "SELECT format('%s in database %I', pg_describe_object(c.tableoid,"
-	    "  coalesce(t.oid, c.oid), 0), current_database()), c.relkind"
-	    " FROM pg_class c LEFT JOIN pg_class t ON t.reltoastrelid = c.oid"
-	    " WHERE" SQL_HAS_FILE);
-
-	if (PQntuples(row) > 0) {
-		shorten_copy(page->relation, sizeof(page->relation),
-		    PQgetvalue(row, 0, 0));
-		page->is_index = PQgetvalue(row, 0, 1)[0] == 'i';
-	}
-	PQclear(row);
+	page->is_index = page_catalog_describe(pg, page->place.file,
+	    page->relation, sizeof(page->relation));
 	/* Such a file needs no copy, only another owner or mode. */
 	if (access(PATH_JOIN(pg->data_dir, page->place.file), R_OK) != 0 &&
 	    errno == EACCES && !page->is_index)
@@ -170,15 +128,54 @@ name_relation(const struct postgres *pg, struct bad_page *page)
 }
 
 static enum page_result
-recheck_lost(const struct postgres *pg, const char *file)
+bad_if(int answer)
 {
-	PGresult *rows = ask_about(pg, file, SQL_LOST(SQL_HAS_FILE));
-	enum page_result result = rows != NULL ? PAGE_FILE_ENDED : PAGE_FAILED;
+	if (answer < 0)
+		return PAGE_FAILED;
+	return answer > 0 ? PAGE_BAD : PAGE_FILE_ENDED;
+}
 
-	if (PQntuples(rows) > 0 && !PQgetisnull(rows, 0, 1))
-		result = PAGE_BAD;
-	PQclear(rows);
+/* A corrupt page stays listed while the node that has it does not answer. */
+static enum page_result
+recheck_behind(const struct postgres *pg, const struct page_round *round,
+    const struct bad_page *page)
+{
+	uint8_t bytes[PAGE_BYTES_MAX];
+	char ignored[ERRMSG_MAX];
+	enum page_result in_catalog;
+
+	(void)page_read(pg->data_dir, &round->format, &page->place, bytes,
+	    ignored);
+	if (page_lsn(bytes).value >= page->wanted.value ||
+	    page->verdict == PAGE_FILE_ENDED)
+		return PAGE_FILE_ENDED;
+	in_catalog = bad_if(page_catalog_is_replicated(pg, page->place.file));
+	return in_catalog == PAGE_BAD ? page->verdict : in_catalog;
+}
+
+static enum page_result
+look_again(const struct postgres *pg, const struct page_round *round,
+    struct bad_page *page, lsn_t *bad_lsn)
+{
+	struct page_scan scan = { page->place, .budget = INT64_MAX };
+	char ignored[ERRMSG_MAX];
+	enum page_result result;
+
+	if (lsn_is_known(page->wanted))
+		return recheck_behind(pg, round, page);
+	if (page->is_lost)
+		return bad_if(page_catalog_is_lost(pg, page->place.file));
+	result = page_scan_file(pg->data_dir, &round->format, &scan, ignored);
+	page->place = scan.place;
+	*bad_lsn = scan.bad_lsn;
 	return result;
+}
+
+static void
+forget_comparisons(struct page_record *record)
+{
+	for (uint32_t i = 0; i < record->comparison.count; i++)
+		record->comparison.peers[i].list_us = 0;
 }
 
 static void
@@ -195,14 +192,12 @@ recheck(struct page_record *record, const struct postgres *pg,
 {
 	const uint32_t block = page->place.block;
 	const bool is_corrupt = page->strikes >= PAGE_STRIKES;
-	char errmsg[ERRMSG_MAX];
-	int64_t budget = INT64_MAX;
 	lsn_t lsn = { 0 };
-	const enum page_result result = page->is_lost ?
-	    recheck_lost(pg, page->place.file) :
-	    page_scan_file(pg->data_dir, &round->format, &page->place, &budget,
-		&lsn, errmsg);
+	const enum page_result result = look_again(pg, round, page, &lsn);
 
+	/* The page has kept the rest of its file from being compared. */
+	if (result == PAGE_FILE_ENDED && is_corrupt)
+		forget_comparisons(record);
 	/* The damage may have moved with its file, as in a major upgrade. */
 	if (result == PAGE_FILE_ENDED && (is_corrupt || record->overflowed))
 		want(record,
@@ -222,82 +217,44 @@ recheck(struct page_record *record, const struct postgres *pg,
 	    ++page->strikes >= PAGE_STRIKES && page->relation[0] == '\0')
 		name_relation(pg, page);
 	if (!is_corrupt && page->strikes >= PAGE_STRIKES)
-		record->found_us = clock_wall_us();
+		record->found_us = record->since_us != 0 ? record->since_us :
+							   clock_wall_us();
 	return true;
 }
 
-static void
-note_bad_page(struct page_record *record, const struct page_place *place,
-    bool is_lost)
+void
+page_record_note(struct page_record *record, const struct bad_page *page)
 {
-	for (size_t i = 0; i < record->count; i++) {
-		struct bad_page *page = &record->pages[i];
+	struct bad_page *listed = record->pages;
+	const struct bad_page *end = listed + record->count;
 
-		if (strcmp(page->place.file, place->file) != 0)
-			continue;
-		if (place->block < page->place.block)
-			page->place = *place;
+	while (listed < end &&
+	    strcmp(listed->place.file, page->place.file) != 0)
+		listed++;
+	if (listed == record->pages + PAGE_FILES_MAX) {
+		record->overflowed = true;
 		return;
 	}
-	if (record->count == PAGE_FILES_MAX)
-		record->overflowed = true;
-	else
-		record->pages[record->count++] = (struct bad_page){
-			.place = *place,
-			.is_lost = is_lost,
-			.strikes = RULE_OFF("page-read-again") ? PAGE_STRIKES :
-								 1
-		};
-}
-
-/* Each query has its own session, because a long one would fail DROP DATABASE. */
-static void
-search_database(struct page_record *record, const struct postgres *pg,
-    const char *database)
-{
-	char errmsg[ERRMSG_MAX], after[16] = "0";
-
-	for (int count = 1; count > 0;) {
-		PGconn *conn = postgres_connect_to(pg,
-		    (struct sql_target){ .database = database }, errmsg);
-		PGresult *rows = sql_query(conn, SQL_LOST("oid > $1"), after,
-		    errmsg);
-
-		if (rows == NULL)
-			shorten_format(record->unsearched,
-			    sizeof(record->unsearched), "database \"%s\": %s",
-			    database, errmsg);
-		count = PQntuples(rows);
-		for (int i = 0; i < count; i++) {
-			struct page_place place = { 0 };
-
-			shorten_copy(after, sizeof(after),
-			    PQgetvalue(rows, i, 0));
-			shorten_copy(place.file, sizeof(place.file),
-			    PQgetvalue(rows, i, 1));
-			if (place.file[0] != '\0')
-				note_bad_page(record, &place, true);
-		}
-		PQclear(rows);
-		PQfinish(conn);
+	if (listed == end)
+		record->count++;
+	else if (listed->strikes > 0 || !lsn_is_known(page->wanted)) {
+		if (page->place.block < listed->place.block &&
+		    !lsn_is_known(page->wanted) &&
+		    !lsn_is_known(listed->wanted))
+			listed->place = page->place;
+		return;
 	}
+	*listed = *page;
+	listed->strikes = RULE_OFF("page-read-again") ? PAGE_STRIKES : 1;
 }
 
-/* A session in a template would hold up CREATE DATABASE. */
-static bool
-search_databases(struct page_record *record, const struct postgres *pg)
+static void
+note_lost_file(void *record, const char *file)
 {
-	PGresult *databases = ask_about(pg, "",
-	    "SELECT datname FROM pg_database WHERE $1 = '' AND datallowconn"
-	    " AND NOT datistemplate AND datconnlimit <> -2");
+	struct bad_page page = { .is_lost = true };
 
-	shorten_copy(record->unsearched, sizeof(record->unsearched),
-	    databases != NULL ? "" :
-				"the databases, which could not be listed");
-	for (int i = 0; i < PQntuples(databases); i++)
-		search_database(record, pg, PQgetvalue(databases, i, 0));
-	PQclear(databases);
-	return record->unsearched[0] == '\0';
+	shorten_copy(page.place.file, sizeof(page.place.file), file);
+	page_record_note(record, &page);
 }
 
 /* One failure may be due to a dropped database or a conflict with recovery. */
@@ -305,9 +262,12 @@ static void
 find_lost_files(struct page_record *record, const struct postgres *pg)
 {
 	record->unsearched_us = 0;
-	for (int tries = 0; tries < 2; tries++)
-		if (search_databases(record, pg))
+	for (int tries = 0; tries < 2; tries++) {
+		record->unsearched[0] = '\0';
+		if (page_catalog_find_lost(pg, note_lost_file, record,
+			record->unsearched) == 0)
 			return;
+	}
 	record->unsearched_us = clock_wall_us();
 }
 
@@ -346,6 +306,42 @@ find_next_file(struct page_record *record, const struct postgres *pg,
 	}
 }
 
+/* Returns true if the file has a block after the one that could not be verified. */
+static bool
+skip_bad_page(const struct postgres *pg, const struct page_format *format,
+    struct page_place *place)
+{
+	struct stat st;
+
+	place->block++;
+	return stat(PATH_JOIN(pg->data_dir, place->file), &st) == 0 &&
+	    (off_t)place->block * format->bytes < st.st_size;
+}
+
+/* The pages behind a bad one may be the only good ones, so they are listed too. */
+static enum page_result
+read_file(struct page_record *record, const struct postgres *pg,
+    const struct page_format *format, int64_t *budget, char *errmsg)
+{
+	lsn_t lsns[PAGE_LSNS_MAX];
+	struct page_scan scan = { record->next, *budget, .lsns = lsns };
+	const enum page_result result = page_scan_file(pg->data_dir, format,
+	    &scan, errmsg);
+
+	if (scan.count > 0 && record->list_bytes > 0 &&
+	    page_is_in_main_fork(scan.place.file))
+		record->list_bytes = page_list_add(pg->data_dir,
+		    record->list_bytes, &record->next, lsns, scan.count,
+		    record->unlisted);
+	record->next = scan.place;
+	*budget = scan.budget - (result == PAGE_BAD ? format->bytes : 0);
+	if (result != PAGE_BAD)
+		return result;
+	page_record_note(record, &(struct bad_page){ .place = scan.place });
+	return skip_bad_page(pg, format, &record->next) ? PAGE_BUDGET_SPENT :
+							  PAGE_FILE_ENDED;
+}
+
 /* Returns 1 once all files have been read, else 0 or -1. */
 static int
 read_on(struct page_record *record, const struct postgres *pg,
@@ -353,20 +349,16 @@ read_on(struct page_record *record, const struct postgres *pg,
 {
 	int64_t budget = round->budget;
 	int ended = 0;
-	lsn_t lsn;
 
 	if (record->next.file[0] == '\0' && budget > 0)
 		find_lost_files(record, pg);
 	while (ended == 0 && budget > 0) {
 		const enum page_result result = record->next.file[0] == '\0' ?
 		    PAGE_FILE_ENDED :
-		    page_scan_file(pg->data_dir, &round->format, &record->next,
-			&budget, &lsn, errmsg);
+		    read_file(record, pg, &round->format, &budget, errmsg);
 
 		if (result == PAGE_FAILED)
 			return -1;
-		if (result == PAGE_BAD)
-			note_bad_page(record, &record->next, false);
 		if (result != PAGE_BUDGET_SPENT)
 			ended = find_next_file(record, pg, errmsg);
 	}
@@ -394,68 +386,220 @@ note_sign(struct page_record *record, json_int_t *seen_us, int64_t at_us)
 		want(record, READ_SUSPECTED);
 }
 
-/* A stronger reason starts the read anew.  Any other waits for its end. */
-static void
-begin_read(struct page_record *record, const struct page_round *round)
+/*
+ * Only pages from before the last checkpoint can be compared, so a read that is
+ * waited for begins with one.  It goes on if that fails.
+ */
+static lsn_t
+run_checkpoint(const struct postgres *pg, lsn_t redo)
 {
-	note_sign(record, &record->failure_us, round->failure_us);
-	note_sign(record, &record->backup_us, round->backup_us);
-	if (round->wanted != READ_SUSPECTED ||
-	    !has_strikes(record, PAGE_STRIKES, INT_MAX))
-		want(record, round->wanted);
-	if (round->asked_us > record->asked_us)
-		record->asked_us = round->asked_us;
-	if (record->wanted <= record->reading)
-		return;
-	record->reading = record->wanted;
+	char text[LSN_TEXT_MAX], ignored[ERRMSG_MAX];
+	PGconn *conn = postgres_connect(pg, SESSION_MAINTENANCE, ignored);
+	lsn_t later;
+
+	(void)sql_value(conn,
+	    "CHECKPOINT; SELECT redo_lsn FROM pg_control_checkpoint()", NULL,
+	    text, sizeof(text), ignored);
+	PQfinish(conn);
+	return lsn_parse(text, &later) == 0 ? later : redo;
+}
+
+static bool
+is_unproved(const struct postgres *pg)
+{
+	char ignored[ERRMSG_MAX];
+
+	return marker_exists(pg->state_dir, MARKER_UNPROVED, ignored) == 1;
+}
+
+static void
+begin_read(struct page_record *record, const struct postgres *pg,
+    const struct page_round *round)
+{
+	const int64_t now_us = clock_wall_us();
+	char ignored[ERRMSG_MAX];
+
+	if (record->wanted > record->reading)
+		record->reading = record->wanted;
 	record->wanted = READ_NONE;
 	record->overflowed = false;
 	record->next = (struct page_place){ 0 };
 	record->walk.result = 1;
 	(void)walk_next(&record->walk);
+	record->since_us = now_us;
+	/* The others read too, so that there is something to compare with. */
+	if (record->reading == READ_SUSPECTED || is_unproved(pg))
+		record->found_us = now_us;
+	if (is_unproved(pg))
+		(void)marker_remove(pg->state_dir, MARKER_UNPROVED, ignored);
+	record->list_bytes = page_list_begin(pg->data_dir,
+	    record->reading == READ_REQUESTED ?
+		run_checkpoint(pg, round->redo) :
+		round->redo,
+	    now_us, record->unlisted);
+}
+
+/*
+ * A stronger reason starts the read anew, and any other waits for its end.  A read
+ * also starts anew if a copy has removed its list.  A corrupt node needs a list,
+ * because it is not repaired before the primary has compared itself with that.
+ */
+static void
+plan_read(struct page_record *record, const struct postgres *pg,
+    const struct page_round *round)
+{
+	const bool is_corrupt = has_strikes(record, PAGE_STRIKES, INT_MAX);
+	struct page_list_head head;
+	const int64_t bytes = page_list_read_head(pg->data_dir, &head);
+	const bool has_lost_list = record->list_bytes == 0 ||
+	    (record->list_bytes > 0 && bytes < record->list_bytes);
+
+	note_sign(record, &record->failure_us, round->failure_us);
+	note_sign(record, &record->backup_us, round->backup_us);
+	if (round->wanted != READ_SUSPECTED || !is_corrupt)
+		want(record, round->wanted);
+	if (is_corrupt && has_lost_list && record->reading == READ_NONE)
+		want(record, READ_REQUESTED);
+	if (round->is_scheduled && is_unproved(pg))
+		want(record, READ_ROUTINE);
+	if (round->asked_us > record->asked_us)
+		record->asked_us = round->asked_us;
+	if (record->wanted > record->reading ||
+	    (record->reading != READ_NONE && has_lost_list))
+		begin_read(record, pg, round);
+}
+
+/* Whatever was compared with another list has to be compared again. */
+static void
+note_list(struct page_record *record, const struct postgres *pg)
+{
+	struct page_list_head head;
+	int64_t list_us;
+
+	(void)page_list_read_head(pg->data_dir, &head);
+	list_us = page_list_is_complete(&head) ? head.ended_us : 0;
+	if (list_us == 0 && record->list_bytes >= 0)
+		shorten_copy(record->unlisted, sizeof(record->unlisted),
+		    "it has not read its own pages yet");
+	if (list_us == record->comparison.list_us)
+		return;
+	record->comparison.list_us = list_us;
+	record->comparison.gap[0] = '\0';
+	record->listed_at.value = 0;
+	forget_comparisons(record);
+}
+
+static void
+recheck_all(struct page_record *record, const struct postgres *pg,
+    const struct page_round *round)
+{
+	size_t kept = 0;
+
+	if (record->count > 0)
+		page_compare_listed(record, pg, round);
+	for (size_t i = 0; i < record->count; i++)
+		if (recheck(record, pg, round, &record->pages[i]))
+			record->pages[kept++] = record->pages[i];
+	record->count = kept;
 }
 
 int
 page_record_advance(struct page_record *record, const struct postgres *pg,
     const struct page_round *round, char *errmsg)
 {
-	size_t kept = 0;
+	bool saves = round->rechecks, was_reading;
 	int ended = 0;
 
 	if (!record->is_loaded)
 		load(record, pg->state_dir);
 	if (round->format.bytes == 0)
 		return 0;
-	for (size_t i = 0; i < record->count; i++)
-		if (!round->rechecks ||
-		    recheck(record, pg, round, &record->pages[i]))
-			record->pages[kept++] = record->pages[i];
-	record->count = kept;
-	begin_read(record, round);
+	if (round->rechecks)
+		recheck_all(record, pg, round);
+	plan_read(record, pg, round);
 	if (record->unsearched_us != 0 &&
 	    llabs(clock_wall_us() - record->unsearched_us) >= SEARCH_AGAIN_US)
 		find_lost_files(record, pg);
-	if (record->reading != READ_NONE)
-		ended = read_on(record, pg, round, errmsg);
+	was_reading = record->reading != READ_NONE;
+	if (was_reading && (ended = read_on(record, pg, round, errmsg)) < 0)
+		return -1;
 	if (ended == 1 && !has_strikes(record, 1, PAGE_STRIKES - 1)) {
 		record->reading = READ_NONE;
 		record->verified_us = clock_wall_us();
+		saves = true;
 	}
-	if (ended < 0)
-		return -1;
-	return round->rechecks || ended == 1 ?
-	    save(record, pg->state_dir, errmsg) :
-	    0;
+	if (was_reading && saves && record->list_bytes > 0)
+		record->list_bytes = page_list_sync(pg->data_dir,
+		    record->list_bytes,
+		    record->reading == READ_NONE ? record->verified_us : 0,
+		    record->unlisted);
+	note_list(record, pg);
+	record->wants_comparison |= round->compares;
+	if (record->wants_comparison && record->reading == READ_NONE) {
+		record->wants_comparison = false;
+		page_compare_lists(record, pg, round);
+	}
+	return saves ? save(record, pg->state_dir, errmsg) : 0;
+}
+
+/* ---- the report ---- */
+
+static void
+describe(const struct bad_page *page, char text[TEXT_MAX_LEN + 1])
+{
+	shorten_format(text, TEXT_MAX_LEN + 1, "%s (file %s",
+	    page->relation[0] != '\0' ? page->relation : "a relation",
+	    page->place.file);
+	if (page->is_lost)
+		text_append(text, TEXT_MAX_LEN + 1,
+		    " is missing or incomplete)");
+	else if (!lsn_is_known(page->wanted))
+		text_append(text, TEXT_MAX_LEN + 1, ", block %u)",
+		    page->place.block);
+	else if (page->ally[0] != '\0')
+		text_append(text, TEXT_MAX_LEN + 1,
+		    ", block %u is as on %s, but %s has another)",
+		    page->place.block, page->ally, page->peer);
+	else
+		text_append(text, TEXT_MAX_LEN + 1, ", block %u is %s on %s)",
+		    page->place.block,
+		    page->is_zeroed ? "zeroed, but not" : "older than",
+		    page->peer);
+}
+
+/* A comparison does not count while one of its pages is undecided. */
+static void
+report_comparison(const struct page_record *record,
+    struct report_comparison *comparison)
+{
+	bool is_undecided = false;
+
+	*comparison = record->comparison;
+	for (size_t i = 0; i < record->count; i++) {
+		const struct bad_page *page = &record->pages[i];
+
+		is_undecided |= page->strikes < PAGE_STRIKES &&
+		    lsn_is_known(page->wanted);
+		comparison->is_disputed |= page->ally[0] != '\0';
+	}
+	for (uint32_t i = 0; i < comparison->count; i++) {
+		comparison->peers[i].has_better &= has_strikes(record,
+		    PAGE_STRIKES, INT_MAX);
+		if (is_undecided)
+			comparison->peers[i].list_us = 0;
+	}
 }
 
 void
 page_record_report(const struct page_record *record,
-    struct report_integrity *part)
+    struct report_integrity *part, struct report_comparison *comparison)
 {
 	const struct bad_page *first = NULL;
 	unsigned count = 0;
 
-	part->is_reading = record->reading + record->wanted != READ_NONE;
+	report_comparison(record, comparison);
+	part->is_reading = record->reading + record->wanted != READ_NONE ||
+	    has_strikes(record, 1, PAGE_STRIKES - 1);
 	part->asked_us = record->asked_us;
 	part->verified_us = record->verified_us;
 	part->found_us = record->found_us;
@@ -471,12 +615,7 @@ page_record_report(const struct page_record *record,
 			first = page;
 	}
 	if (first != NULL)
-		shorten_format(part->text, sizeof(part->text), "%s (file %s%s)",
-		    first->relation[0] != '\0' ? first->relation : "a relation",
-		    first->place.file,
-		    first->is_lost ?
-			" is missing or incomplete" :
-			PATH_FORMAT(", block %u", first->place.block));
+		describe(first, part->text);
 	if (count > 1)
 		text_append(part->text, sizeof(part->text), " and %s%u more",
 		    record->overflowed ? "over " : "", count - 1);
