@@ -19,8 +19,9 @@ struct page_watch { /* all zero at first, but for these two */
 	struct report_integrity found;
 	struct report_comparison compared;
 	bool is_routine, is_polling;
-	bool is_beginning; /* A read that was asked for has not begun yet. */
-	pid_t postmaster;  /* the one that "next" describes */
+	bool is_beginning;  /* A read that was asked for has not begun yet. */
+	uint64_t databases; /* the sum of their OIDs */
+	pid_t postmaster;   /* the one that "next" describes */
 	monotime_t polled, rechecked, asked, comparison_asked;
 };
 

@@ -35,8 +35,6 @@ struct bad_page {
 	char ally[NAME_MAX_LEN + 1];
 	/* These are of the last look at the other nodes. */
 	enum page_result verdict;
-	bool
-	    is_related; /* The newer page is certainly a version of this one. */
 	const struct page_peer *twin; /* has this very version */
 };
 
@@ -89,10 +87,12 @@ struct page_round {
 	int64_t backup_us;  /* when a backup last found corrupt pages here */
 	int wanted;	    /* enum page_read */
 	int64_t asked_us;
-	bool rechecks;	   /* The listed pages are to be read again. */
-	bool is_scheduled; /* Without a schedule, no read is routine. */
-	bool compares;	   /* once the present read has ended */
-	int64_t budget;	   /* bytes for the present read */
+	bool rechecks; /* The listed pages are to be read again. */
+	bool
+	    has_new_database; /* on a standby, which then runs a restartpoint */
+	bool is_scheduled;    /* Without a schedule, no read is routine. */
+	bool compares;	      /* once the present read has ended */
+	int64_t budget;	      /* bytes for the present read */
 
 	uint64_t system_identifier;
 	uint32_t timeline, peer_count;

@@ -76,10 +76,11 @@ sub
 fail_over
 {
 	my $old = $t->primary;
-	my @senders = split ' ', $t->sql($old, 'SELECT pid FROM pg_stat_replication');
 
-	kill STOP => @senders;
-	$t->sql($old, 'SET synchronous_commit = local', "CREATE TABLE unsent$_[0] AS SELECT generate_series(1, 9000)");
+	# The lock keeps out a VACUUM FULL, which would hold its own until a standby answers.
+	$t->sql($old, join '; ', 'BEGIN', 'LOCK pg_class IN ROW EXCLUSIVE MODE', 'SET LOCAL synchronous_commit = local',
+	    q{COPY (SELECT pid FROM pg_stat_replication) TO PROGRAM 'xargs kill -STOP'},
+	    "CREATE TABLE unsent$_[0] AS SELECT generate_series(1, 9000)", 'COMMIT');
 	$t->kill9($old, 'host');
 	$t->wait_until(sub { (($t->status // {})->{primary} // $old) ne $old }, 60, 'the failover') or die "no failover\n";
 	return $t->start($old);

@@ -195,6 +195,13 @@ test_standby(void)
 	w.state.settings.reclone = RECLONE_ASK;
 	is_int(next_command(), CMD_NONE, "and reclone=ask holds");
 	w.state.settings.reclone = RECLONE_AUTOMATIC;
+	report_of(2)->receiver_streaming = false;
+	member_of(2)->no_sync = true;
+	w.state.settings.durability = DURABILITY_REQUIRED;
+	ok(next_command() != CMD_MEMBER_RECLONE,
+	    "commits do not stop for a repair");
+	begin_compared();
+	find_corrupt(3);
 	member_of(3)->reclone_us = SATURDAY_US + 9;
 	is_int(next_command(), CMD_NONE,
 	    "a clone that has not helped is the last");

@@ -102,6 +102,10 @@ test_damage(void)
 	other.is_down = true;
 	ok(after_rounds(3) == PAGES_CORRUPT && compared.peers[0].has_better,
 	    "both outlast a restart, and the loss of that node");
+	other.is_down = false;
+	zero(&other.pg, 40);
+	ok(after_rounds(3) == PAGES_CORRUPT && !compared.peers[0].has_better,
+	    "the page stays corrupt if that node loses it too");
 	write_file_of(&pg, TABLE, 0, -1);
 	ok(after_rounds(1) == PAGES_SOUND && !compared.peers[0].has_better,
 	    "until the page is back");
@@ -118,6 +122,17 @@ test_damage(void)
 	is_text(part.text,
 	    "a relation (file " TABLE " is missing or incomplete)",
 	    "so is a short file");
+	cut(&other.pg, 99);
+	is_int(after_rounds(1), PAGES_SOUND,
+	    "until VACUUM has cut off the rest");
+	begin();
+	cut(&pg, 50);
+	lost_file = TABLE;
+	ok(after_read(PAGE_STRIKES) == PAGES_CORRUPT &&
+		compared.peers[0].has_better,
+	    "a short segment that the node finds alone is sought on the "
+	    "others");
+	lost_file = "";
 	begin();
 	unlink(PATH_JOIN(pg.data_dir, TABLE));
 	is_int(after_verify(), PAGES_CORRUPT, "and a missing one");
@@ -130,6 +145,15 @@ test_damage(void)
 	is_int(after_verify(), PAGES_SOUND, "a corrupt page proves nothing");
 	zero(&pg, 11);
 	is_int(after_verify(), PAGES_CORRUPT, "but the one behind it does");
+}
+
+static void
+backdate_list(void)
+{
+	const int64_t begun_us = 1;
+
+	write_at(pg.data_dir, offsetof(struct page_list_head, begun_us),
+	    &begun_us, sizeof(begun_us), errmsg);
 }
 
 static void
@@ -168,6 +192,16 @@ test_no_damage(void)
 
 	begin();
 	cut(&pg, 0);
+	read_both();
+	backdate_list();
+	file_replace(PATH_JOIN(pg.data_dir, "base/5/PG_VERSION"), "15", 0600,
+	    errmsg);
+	is_int(after_comparison(PAGE_STRIKES), PAGES_SOUND,
+	    "a list says nothing about a database that is newer");
+	unlink(PATH_JOIN(pg.data_dir, "base/5/PG_VERSION"));
+
+	begin();
+	cut(&pg, 0);
 	catalog_answer = 0;
 	read_both();
 	after_comparison(1);
@@ -178,36 +212,63 @@ test_no_damage(void)
 	    "without the catalog's word, the comparison is incomplete");
 }
 
-static bool
-is_disputed_after(size_t offset)
+static void
+test_dispute(void)
 {
 	static const struct page_peer both[] = { { 3, true, "n3", "host=n3" },
 		{ 2, true, "n2", "host=n2" } };
 
 	begin();
-	change(&other.pg, 3, 600, offset, 9);
 	facts.peers = both;
 	facts.peer_count = 2;
-	other.has_twin = true;
-	is_int(after_verify(), PAGES_CORRUPT, "two nodes have the older page");
-	other.has_twin = false;
+	zero(&pg, 3);
+	ok(after_verify() == PAGES_CORRUPT && !compared.is_disputed,
+	    "zeroes are wrong even if two nodes have them");
+	begin();
+	change(&other.pg, 3, 600, ROW + 30, 9);
+	ok(after_verify() == PAGES_CORRUPT && compared.is_disputed,
+	    "but the older version of two nodes may be right");
 	facts.peers = &peer;
 	facts.peer_count = 1;
-	return compared.is_disputed;
-}
-
-static void
-test_dispute(void)
-{
-	ok(!is_disputed_after(ROW + offsetof(struct row_header, xmax)),
-	    "which is wrong if the newer one has the same row");
-	ok(is_disputed_after(ROW + 30), "but otherwise may be right");
 	restart_agent();
 	after_rounds(1);
 	is_text(part.text,
 	    "a relation (file " TABLE
 	    ", block 3 is as on n3, but n2 has another)",
 	    "also after a restart, and without the third node");
+	write_file_of(&other.pg, TABLE, 0, -1);
+	is_int(after_rounds(1), PAGES_SOUND, "until the other node has it too");
+}
+
+/* Returns true if the older one of two empty index pages lacks a flipped bit. */
+static bool
+lacks_bit(uint32_t lsn, uint16_t type, size_t offset)
+{
+	const struct page_header header = {
+		.lower = ITEMS_OFFSET, .upper = BYTES - 8, .special = BYTES - 8
+	};
+	uint8_t a[BYTES] = { 0 }, b[BYTES];
+
+	memcpy(a, &header, sizeof(header));
+	memcpy(a + BYTES - sizeof(type), &type, sizeof(type));
+	memcpy(b, a, BYTES);
+	b[offset] ^= 1;
+	seal_page(a, 0, lsn);
+	seal_page(b, 0, 600);
+	return page_is_behind(&format, a, b);
+}
+
+static void
+test_indexes(void)
+{
+	const uint16_t spgist = 0xFF82;
+
+	ok(lacks_bit(500, spgist, BYTES - 8), "an index page's links count");
+	ok(!lacks_bit(500, spgist, 100), "its free space does not");
+	ok(lacks_bit(500, BRIN_PAGETYPE_REVMAP, 100),
+	    "unless BRIN has its map there");
+	ok(!lacks_bit(0, spgist, BYTES - 8),
+	    "an empty page may be initialized anew");
 }
 
 static void
@@ -309,6 +370,7 @@ main(void)
 	test_damage();
 	test_no_damage();
 	test_dispute();
+	test_indexes();
 	test_lists();
 	test_power_cut();
 	test_noise();

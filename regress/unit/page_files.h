@@ -9,12 +9,13 @@
 #include "lib/clock.h"
 #include "postgres/postgres_agent_access.h"
 
-#define postgres_connect(pg, kind, errmsg) ((void)(pg), NULL)
-#define sql_connect(target, errmsg)	   ((void)(target), NULL)
+#define postgres_connect(pg, kind, errmsg) ((void)(pg), open_session(NULL))
+#define sql_connect(target, errmsg)	   open_session(target)
 #define sql_query_within		   answer_position
 #define sql_query_binary		   answer_fetch
 #define clock_pause_ms(ms)		   ((void)(ms))
 
+static PGconn *open_session(const struct sql_target *target);
 static PGresult *answer_position(PGconn *conn, const char *sql,
     const char *timeline, int64_t timeout_ms, char *error);
 static PGresult *answer_fetch(PGconn *conn, const char *sql, const char *file,
@@ -47,12 +48,13 @@ static char errmsg[ERRMSG_MAX];
 
 static struct {
 	struct postgres pg;
-	/* A third node, which has this node's files, answers every second call. */
-	bool has_twin, is_twin;
+	bool
+	    is_twin; /* It was opened on n3, which has the files of this node. */
 	bool is_down, lags;
-	unsigned positions; /* that were asked for in this round */
+	bool is_own; /* The last session was opened on this node. */
 } other = { .pg.major = 15 };
 static int catalog_answer = 1;
+static const char *lost_file = "";
 
 bool
 page_catalog_describe(const struct postgres *server, const char *file,
@@ -73,16 +75,27 @@ page_catalog_is_replicated(const struct postgres *server, const char *file)
 int
 page_catalog_is_lost(const struct postgres *server, const char *file)
 {
-	(void)server, (void)file;
-	return -1;
+	(void)server;
+	return strcmp(file, lost_file) == 0 ? 1 : -1;
 }
 
 int
 page_catalog_find_lost(const struct postgres *server, lost_file_fn *found,
     void *arg, char *error)
 {
-	(void)server, (void)found, (void)arg;
+	(void)server;
+	if (lost_file[0] != '\0')
+		found(arg, lost_file);
 	return fail(error, "no server");
+}
+
+static PGconn *
+open_session(const struct sql_target *target)
+{
+	other.is_own = target == NULL;
+	other.is_twin = target != NULL &&
+	    strcmp(target->conninfo, "host=n3") == 0;
+	return NULL;
 }
 
 static PGresult *
@@ -95,17 +108,15 @@ make_row(int count)
 	return row;
 }
 
-/* A comparison asks this node first. */
 static PGresult *
 answer_position(PGconn *conn, const char *sql, const char *timeline,
     int64_t timeout_ms, char *error)
 {
-	const bool is_own = facts.compares && other.positions++ == 0;
+	const bool is_own = other.is_own;
 	char system[] = "7", checksums[] = "t", lsn[] = "0/3E8";
 	PGresult *row;
 
 	(void)conn, (void)sql, (void)timeline, (void)timeout_ms;
-	other.is_twin = other.has_twin && !is_own && !other.is_twin;
 	if (other.is_down && !is_own) {
 		fail(error, "it is down");
 		return NULL;
@@ -191,7 +202,6 @@ static int
 after_rounds(int count)
 {
 	while (count-- > 0) {
-		other.positions = 0;
 		if (page_record_advance(&record, &pg, &facts, errmsg) != 0)
 			return -1;
 		facts.wanted = READ_NONE;

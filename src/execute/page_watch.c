@@ -151,6 +151,7 @@ start_round(struct page_watch *watch)
 	const int64_t ms = monotime_diff_ms(local->now, watch->rounds.begun);
 	struct page_job job = { watch, watch->server->pg,
 		.round = watch->next };
+	bool is_started;
 
 	if (job.round.format.bytes != 0)
 		add_peers(watch->server, &job);
@@ -162,17 +163,18 @@ start_round(struct page_watch *watch)
 	    local->conf.node, NULL);
 	if (!watch->is_routine || !corruption_read_must_wait(&local->state))
 		job.round.budget = rate / 1000 * (ms < 1000 ? ms : 1000);
-	if (!background_try(local->loop, &watch->rounds, WORKERS_INSPECT,
-		round_run, round_done, &job,
-		offsetof(struct page_job, peers) +
-		    job.round.peer_count * sizeof(job.peers[0])) ||
-	    job.round.format.bytes == 0)
+	is_started = background_try(local->loop, &watch->rounds,
+	    WORKERS_INSPECT, round_run, round_done, &job,
+	    offsetof(struct page_job, peers) +
+		job.round.peer_count * sizeof(job.peers[0]));
+	explicit_bzero(job.password, sizeof(job.password));
+	if (!is_started || job.round.format.bytes == 0)
 		return;
 	if (job.round.rechecks)
 		watch->rechecked = local->now;
 	watch->found.is_reading |= job.round.wanted != READ_NONE ||
 	    job.round.compares;
-	watch->next.compares = false;
+	watch->next.compares = watch->next.has_new_database = false;
 	watch->next.wanted = READ_NONE;
 	watch->next.rechecks = false;
 }
@@ -219,16 +221,50 @@ ask_others(struct page_watch *watch, const struct view *view)
 			    json_pack("{s:b}", "compare", true));
 }
 
+/*
+ * A standby that replays CREATE DATABASE again, after a crash, copies its template
+ * as that is by then.  Such pages would pass for the newest, so a restartpoint follows.
+ */
+static void
+watch_databases(struct page_watch *watch)
+{
+	const struct server *server = watch->server;
+	const struct data_catalog *catalog = probe_catalog(server->probe);
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; i < catalog->count; i++)
+		sum += catalog->entries[i].database;
+	if (sum != watch->databases && sum != 0 && watch->databases != 0 &&
+	    state_reign(&server->local->state)->primary_id !=
+		local_self(server->local))
+		watch->next.has_new_database = watch->next.rechecks = true;
+	if (sum != 0)
+		watch->databases = sum;
+}
+
+/*
+ * The files of a disk that is not mounted must not count as dropped.  DROP DATABASE
+ * raises a suspicion for seconds, which must not keep a sound node from reading.
+ */
+static bool
+may_lack_disk(const struct page_watch *watch)
+{
+	const struct damage *damage = &watch->server->disks.files.damage;
+	const bool may_be_dropped = damage->suspected.from_catalog &&
+	    damage->suspected.kind == DAMAGE_REMOVED;
+
+	return damage->certain.kind != DAMAGE_NONE ||
+	    (damage->suspected.kind != DAMAGE_NONE &&
+		(!may_be_dropped || watch->found.pages != PAGES_SOUND));
+}
+
 void
 page_watch_turn(struct page_watch *watch, const struct view *view)
 {
 	const struct server *server = watch->server;
 	const monotime_t now = server->local->now;
-	const struct damage *damage = &server->disks.files.damage;
-	/* The files of a disk that is not mounted must not count as dropped. */
 	const pid_t postmaster = guarded_is_running(server) &&
-		server->was_answering && damage->certain.kind == DAMAGE_NONE &&
-		damage->suspected.kind == DAMAGE_NONE ?
+		server->was_answering && !may_lack_disk(watch) ?
 	    server_postmaster(server) :
 	    0;
 
@@ -242,6 +278,8 @@ page_watch_turn(struct page_watch *watch, const struct view *view)
 		watch->next.format.bytes = 0;
 		watch->polled = (monotime_t){ 0 };
 	}
+	if (postmaster != 0)
+		watch_databases(watch);
 	/* The query must not delay a promotion. */
 	if (postmaster != 0 &&
 	    state_phase(&server->local->state) == REIGN_OPEN &&
@@ -251,6 +289,7 @@ page_watch_turn(struct page_watch *watch, const struct view *view)
 	    (watch->found.pages == PAGES_UNKNOWN ||
 		(watch->next.format.bytes != 0 &&
 		    (watch->next.rechecks || watch->next.compares ||
+			watch->next.wanted != READ_NONE ||
 			watch->found.is_reading))))
 		start_round(watch);
 }

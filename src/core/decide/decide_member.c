@@ -568,7 +568,8 @@ has_pages_to_repair(const struct facts *f, const struct member *member,
 	return report->more.integrity.pages == PAGES_CORRUPT &&
 	    report->more.integrity.found_us > member->reclone_us &&
 	    member->maintenance_us == 0 && member->apply_delay_ms == 0 &&
-	    f->job == NULL && !decide_commits_need(f, member) &&
+	    f->job == NULL && (durability_lets_primary_go_alone(f->state) ||
+	    !decide_commits_need(f, member)) &&
 	    corruption_may_overwrite(&f->primary->report, report) &&
 	    !RULE_OFF("corrupt-standby-repaired");
 }

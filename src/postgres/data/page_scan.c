@@ -39,7 +39,8 @@ struct row_header {
 #define ROW_DATA_OFFSET (offsetof(struct row_header, infomask) + 2)
 #define ROW_IS_FROZEN	0x300U
 /* The flags of an index page, some of which are hints, are in its last bytes. */
-#define INDEX_FLAG_BYTES 4U
+#define INDEX_FLAG_BYTES     4U
+#define BRIN_PAGETYPE_REVMAP 0xF092 /* of access/brin_page.h */
 
 static uint16_t
 page_checksum(const uint8_t *page, size_t bytes, uint32_t block)
@@ -151,9 +152,18 @@ has_same_contents(const struct page_format *format, const uint8_t *a,
 {
 	struct page_header x, y;
 	struct line_pointer p, q;
+	uint16_t type;
 
 	memcpy(&x, a, sizeof(x));
 	memcpy(&y, b, sizeof(y));
+	memcpy(&type, b + format->bytes - sizeof(type), sizeof(type));
+	/* The range map of BRIN lies where other pages have their free space. */
+	if (y.special < format->bytes && type == BRIN_PAGETYPE_REVMAP)
+		return memcmp(a + ITEMS_OFFSET, b + ITEMS_OFFSET,
+			   format->bytes - ITEMS_OFFSET) == 0;
+	/* SP-GiST initializes an empty page anew, without WAL. */
+	if (page_lsn(a).value == 0 && x.upper != 0 && y.lower == ITEMS_OFFSET)
+		return true;
 	if (x.lower != y.lower || x.upper != y.upper ||
 	    x.special != y.special || x.lower > x.upper ||
 	    x.upper > format->bytes)

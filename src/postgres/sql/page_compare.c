@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "core/mutant.h"
 #include "core/shorten.h"
@@ -196,6 +197,35 @@ align_results(struct page_record *record, const struct page_round *round)
 	}
 }
 
+/* A file that is lost is looked at where it ends here. */
+static struct page_place
+place_to_look(const struct peer_session *s, const struct bad_page *page)
+{
+	struct page_place place = page->place;
+	struct stat st;
+
+	if (page->is_lost && !lsn_is_known(page->wanted) &&
+	    stat(PATH_JOIN(s->pg->data_dir, place.file), &st) == 0)
+		place.block = (uint32_t)(st.st_size / s->format.bytes);
+	return place;
+}
+
+/*
+ * The node that had the page has it no more.  That does not make a corrupt page
+ * sound, unless VACUUM has cut it off on both, or a dispute was settled.
+ */
+static bool
+is_cleared(const struct bad_page *page, const struct page_pair *pair,
+    bool is_twin)
+{
+	if (pair->own_len == -1)
+		return false;
+	return page->strikes < PAGE_STRIKES ||
+	    RULE_OFF("lost-page-remembered") ||
+	    (pair->own_len <= 0 && pair->other_len <= 0) ||
+	    (is_twin && page->ally[0] != '\0');
+}
+
 /* Returns 1 if the other node has a better version of a corrupt page, 0 or -1. */
 static int
 judge_listed(struct peer_session *s, struct page_record *record)
@@ -205,37 +235,38 @@ judge_listed(struct peer_session *s, struct page_record *record)
 
 	for (size_t i = 0; i < record->count; i++) {
 		struct bad_page *page = &record->pages[i];
+		const struct page_place place = place_to_look(s, page);
+		bool is_twin;
 
-		read_own(s, &page->place, &pair);
-		if (fetch_other(s, &page->place, &pair) != 0)
+		read_own(s, &place, &pair);
+		if (fetch_other(s, &place, &pair) != 0)
 			return -1;
-		if (other_is_sound(s, &page->place, &pair) &&
-		    page_lsn(pair.other).value == page_lsn(pair.own).value)
+		is_twin = other_is_sound(s, &place, &pair) &&
+		    page_lsn(pair.other).value == page_lsn(pair.own).value;
+		if (is_twin)
 			page->twin = s->peer;
 		if (other_is_better(s, page, &pair)) {
 			page->verdict = PAGE_BAD;
-			page->is_related |= page_shares_item(&s->format,
-			    pair.own, pair.other);
 			if (page->peer[0] == '\0')
 				strcpy(page->peer, s->peer->name);
 			has_better |= page->strikes >= PAGE_STRIKES - 1;
-		} else if (page->verdict == PAGE_FAILED && pair.own_len != -1 &&
-		    strcmp(page->peer, s->peer->name) == 0)
+		} else if (page->verdict == PAGE_FAILED &&
+		    strcmp(page->peer, s->peer->name) == 0 &&
+		    is_cleared(page, &pair, is_twin))
 			page->verdict = PAGE_FILE_ENDED;
 	}
 	return has_better;
 }
 
 /*
- * A page of another file can have a newer LSN too, and it must not replace the
- * version of two nodes.  The dispute outlasts the absence of the ally.
+ * A page of another file, or of a test copy, can have a newer LSN too, and it must
+ * not replace the version of two nodes.  The dispute outlasts the ally's absence.
  */
 static void
 note_ally(struct bad_page *page)
 {
 	if (lsn_is_known(page->wanted) && page->verdict == PAGE_BAD &&
-	    page->twin != NULL && !page->is_related &&
-	    !RULE_OFF("stray-page-disputed"))
+	    page->twin != NULL && !RULE_OFF("stray-page-disputed"))
 		strcpy(page->ally, page->twin->name);
 }
 
@@ -262,7 +293,6 @@ page_compare_listed(struct page_record *record, const struct postgres *pg,
 			page->strikes >= PAGE_STRIKES ?
 		    PAGE_FAILED :
 		    PAGE_FILE_ENDED;
-		page->is_related = false;
 		page->twin = NULL;
 	}
 	for (uint32_t i = 0; i < round->peer_count; i++) {
@@ -324,7 +354,8 @@ await_peer(struct peer_session *s, lsn_t position)
 /* What the pages before the present one have shown of its file. */
 struct file_progress {
 	char file[sizeof((struct page_place){ 0 }.file)];
-	unsigned hinted;
+	/* A sorted build leaves the LSN 1 on the primary's pages of a GiST index. */
+	unsigned hinted, built;
 	bool is_settled;
 };
 
@@ -334,16 +365,18 @@ look_at(struct peer_session *s, struct page_record *record,
 {
 	const struct page_place *place = &listed->place;
 	struct page_pair pair;
+	unsigned *harmless;
 
 	read_own(s, place, &pair);
+	harmless = page_lsn(pair.own).value == 1 ? &file->built : &file->hinted;
 	if (page_lsn(pair.own).value >= listed->lsn.value ||
-	    (file->hinted >= HINTED_PAGES_MAX && page_lsn(pair.own).value != 0))
+	    (*harmless >= HINTED_PAGES_MAX && page_lsn(pair.own).value != 0))
 		return 0;
 	if (fetch_other(s, place, &pair) != 0)
 		return -1;
 	file->is_settled = pair.other_len <= 0;
 	if (!is_behind(s, place, &pair, redo)) {
-		file->hinted += page_lsn(pair.other).value == listed->lsn.value;
+		*harmless += page_lsn(pair.other).value == listed->lsn.value;
 		return 0;
 	}
 	file->is_settled = true;
@@ -369,11 +402,29 @@ look_at(struct peer_session *s, struct page_record *record,
 	return 0;
 }
 
+/* CREATE DATABASE can copy old pages, of which an earlier list knows nothing. */
+static bool
+is_in_newer_database(const struct postgres *pg, const char *file,
+    const struct page_list_head *own)
+{
+	struct stat st;
+
+	return stat(PATH_JOIN(PATH_PARENT(PATH_JOIN(pg->data_dir, file)),
+			"PG_VERSION"),
+		   &st) == 0 &&
+	    st.st_mtime > own->begun_us / 1000000 &&
+	    st.st_mtime <= clock_wall_us() / 1000000;
+}
+
 /* Goes on after a file that cannot be judged, so that the others are. */
 static int
 merge_lists(struct peer_session *s, struct page_record *record,
-    struct page_cursor *own, struct page_cursor *other, lsn_t redo)
+    struct page_cursor *own, struct page_cursor *other,
+    const struct page_list_head *own_head)
 {
+	const lsn_t redo = RULE_OFF("unflushed-page-spared") ?
+	    (lsn_t){ UINT64_MAX } :
+	    own_head->redo;
 	struct file_progress file = { 0 };
 	struct page_list_head head;
 	int result = 0;
@@ -382,6 +433,8 @@ merge_lists(struct peer_session *s, struct page_record *record,
 		if (strcmp(file.file, other->place.file) != 0) {
 			file = (struct file_progress){ 0 };
 			strcpy(file.file, other->place.file);
+			file.is_settled = is_in_newer_database(s->pg, file.file,
+			    own_head);
 		}
 		if (file.is_settled ||
 		    look_at(s, record, other, redo, &file) == 0)
@@ -418,9 +471,7 @@ compare_list(struct peer_session *s, struct page_record *record)
 	    fread(&head, sizeof(head), 1, own.stream) != 1)
 		result = file_fail(s->errmsg, "read file", path);
 	else
-		result = merge_lists(s, record, &own, &other,
-		    RULE_OFF("unflushed-page-spared") ? (lsn_t){ UINT64_MAX } :
-							head.redo);
+		result = merge_lists(s, record, &own, &other, &head);
 	if (own.stream != NULL)
 		(void)fclose(own.stream);
 	if (other.stream != NULL)
@@ -449,13 +500,36 @@ compare_with(struct peer_session *s, struct page_record *record,
 static int
 note_own_position(struct peer_session *s, struct page_record *record)
 {
+	struct peer_session own = { s->pg, s->round, .peer = NULL };
 	int result;
 
-	s->conn = postgres_connect(s->pg, SESSION_SUPERUSER, s->errmsg);
-	result = ask_position(s);
-	PQfinish(s->conn);
-	if (result == 0 && !lsn_is_known(record->listed_at))
-		record->listed_at = s->position;
+	own.conn = postgres_connect(s->pg, SESSION_SUPERUSER, own.errmsg);
+	result = ask_position(&own);
+	PQfinish(own.conn);
+	if (result != 0)
+		return fail(s->errmsg, "on this node: %s", own.errmsg);
+	if (!lsn_is_known(record->listed_at))
+		record->listed_at = own.position;
+	return 0;
+}
+
+/* A conflict with recovery ends a session, so a quick failure gets a second try. */
+static int
+try_peer(struct peer_session *s, struct page_record *record,
+    struct peer_pages *results)
+{
+	const int64_t begun_ms = clock_now_ms();
+	int result = -1;
+
+	for (int tries = 0; tries < 2 && result != 0 &&
+	     clock_now_ms() - begun_ms < PATIENCE_MS;
+	     tries++) {
+		result = note_own_position(s, record) == 0 ?
+		    compare_with(s, record, results) :
+		    -1;
+		PQfinish(s->conn);
+		s->conn = NULL;
+	}
 	return result;
 }
 
@@ -464,25 +538,19 @@ page_compare_lists(struct page_record *record, const struct postgres *pg,
     const struct page_round *round)
 {
 	struct report_comparison *results = &record->comparison;
-	struct peer_session own = { pg, round, .peer = NULL };
 
 	align_results(record, round);
 	results->gap[0] = '\0';
-	if (round->peer_count == 0)
-		return;
-	if (results->list_us == 0 || note_own_position(&own, record) != 0) {
+	if (results->list_us == 0 && round->peer_count > 0)
 		shorten_format(results->gap, sizeof(results->gap),
-		    "not compared with any node: %s",
-		    results->list_us == 0 ? record->unlisted : own.errmsg);
-		return;
-	}
-	for (uint32_t i = 0; i < round->peer_count; i++) {
+		    "not compared with any node: %s", record->unlisted);
+	for (uint32_t i = 0; i < round->peer_count && results->list_us != 0;
+	     i++) {
 		struct peer_session s = { pg, round, .peer = &round->peers[i] };
 
-		if (compare_with(&s, record, &results->peers[i]) != 0)
+		if (try_peer(&s, record, &results->peers[i]) != 0)
 			text_join(results->gap, sizeof(results->gap), "; ",
 			    "not compared with %s: %s", s.peer->name, s.errmsg);
-		PQfinish(s.conn);
 	}
 	text_clean(results->gap);
 }

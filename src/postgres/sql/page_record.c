@@ -514,6 +514,8 @@ page_record_advance(struct page_record *record, const struct postgres *pg,
 		load(record, pg->state_dir);
 	if (round->format.bytes == 0)
 		return 0;
+	if (round->has_new_database)
+		(void)run_checkpoint(pg, round->redo);
 	if (round->rechecks)
 		recheck_all(record, pg, round);
 	plan_read(record, pg, round);
