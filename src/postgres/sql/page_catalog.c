@@ -14,6 +14,7 @@
 
 /* Lower numbers belong to the files that initdb has made. */
 #define FIRST_NORMAL_OID 16384
+#define CONFLICTS_MAX	 5
 
 /* Selects the relation of file $1.  The first test only saves time. */
 #define SQL_HAS_FILE                                                           \
@@ -127,6 +128,25 @@ page_catalog_is_lost(const struct postgres *pg, const char *file)
 	return result;
 }
 
+/* A standby cancels a query that is in the way of replay. */
+static PGresult *
+list_relations(const struct postgres *pg, const char *database,
+    const char *after, char *errmsg)
+{
+	PGresult *rows = NULL;
+	bool goes_on = true;
+
+	for (int tries = 0; goes_on && tries < CONFLICTS_MAX; tries++) {
+		PGconn *conn = postgres_connect_to(pg,
+		    (struct sql_target){ .database = database }, errmsg);
+
+		rows = sql_query(conn, SQL_LOST("oid > $1"), after, errmsg);
+		goes_on = rows == NULL && sql_error_is(conn, "40001");
+		PQfinish(conn);
+	}
+	return rows;
+}
+
 static int
 search_database(const struct postgres *pg, const char *database,
     lost_file_fn *found, void *arg, char *errmsg)
@@ -135,10 +155,7 @@ search_database(const struct postgres *pg, const char *database,
 	int result = 0;
 
 	for (int count = 1; count > 0;) {
-		PGconn *conn = postgres_connect_to(pg,
-		    (struct sql_target){ .database = database }, why);
-		PGresult *rows = sql_query(conn, SQL_LOST("oid > $1"), after,
-		    why);
+		PGresult *rows = list_relations(pg, database, after, why);
 
 		if (rows == NULL)
 			result = fail(errmsg, "database \"%s\": %s", database,
@@ -151,7 +168,6 @@ search_database(const struct postgres *pg, const char *database,
 				found(arg, PQgetvalue(rows, i, 1));
 		}
 		PQclear(rows);
-		PQfinish(conn);
 	}
 	return result;
 }
