@@ -51,6 +51,8 @@ polled(void *arg, const char *error, int row_count, int column_count,
 		.bytes = (uint32_t)strtoul(row[2], NULL, 10),
 		.per_file = (uint32_t)strtoul(row[3], NULL, 10) };
 	next->rechecks = true;
+	if (watch->is_beginning)
+		local_ask_turn(watch->server->local, TURN_STEP);
 }
 
 static void
@@ -103,6 +105,8 @@ round_done(void *arg, const char *error)
 		log_info("pages", "%s", watch->record.comparison.gap);
 	page_record_report(&watch->record, &watch->found, &watch->compared);
 	watch->is_beginning = watch->next.wanted != READ_NONE;
+	if (before.is_reading)
+		local_ask_turn(watch->server->local, TURN_STEP);
 	watch->found.lacks_checksums = job->round.format.bytes != 0 &&
 	    !job->round.format.has_checksums;
 	watch->is_routine = watch->record.reading <= READ_ROUTINE &&
@@ -161,7 +165,9 @@ start_round(struct page_watch *watch)
 				     "off") != 0;
 	job.round.backup_us = corruption_in_backup(&local->state,
 	    local->conf.node, NULL);
-	if (!watch->is_routine || !corruption_read_must_wait(&local->state))
+	/* The standbys begin only when the primary's first round has ended. */
+	if (job.round.wanted == READ_NONE &&
+	    (!watch->is_routine || !corruption_read_must_wait(&local->state)))
 		job.round.budget = rate / 1000 * (ms < 1000 ? ms : 1000);
 	is_started = background_try(local->loop, &watch->rounds,
 	    WORKERS_INSPECT, round_run, round_done, &job,
@@ -258,6 +264,20 @@ may_lack_disk(const struct page_watch *watch)
 		(!may_be_dropped || watch->found.pages != PAGES_SOUND));
 }
 
+static bool
+is_round_due(const struct page_watch *watch, monotime_t now)
+{
+	const struct page_round *next = &watch->next;
+	const bool is_asked = next->format.bytes != 0 &&
+	    (next->compares || next->wanted != READ_NONE);
+
+	return background_is_due(&watch->rounds, now,
+		   is_asked ? 0 : SLICE_MS) &&
+	    (is_asked || watch->found.pages == PAGES_UNKNOWN ||
+		(next->format.bytes != 0 &&
+		    (next->rechecks || watch->found.is_reading)));
+}
+
 void
 page_watch_turn(struct page_watch *watch, const struct view *view)
 {
@@ -285,12 +305,7 @@ page_watch_turn(struct page_watch *watch, const struct view *view)
 	    state_phase(&server->local->state) == REIGN_OPEN &&
 	    monotime_diff_ms(now, watch->polled) >= POLL_MS)
 		poll_failures(watch);
-	else if (background_is_due(&watch->rounds, now, SLICE_MS) &&
-	    (watch->found.pages == PAGES_UNKNOWN ||
-		(watch->next.format.bytes != 0 &&
-		    (watch->next.rechecks || watch->next.compares ||
-			watch->next.wanted != READ_NONE ||
-			watch->found.is_reading))))
+	else if (is_round_due(watch, now))
 		start_round(watch);
 }
 
@@ -302,6 +317,7 @@ page_watch_ask(struct page_watch *watch, enum page_read reason, int64_t at_us)
 	watch->next.asked_us = at_us;
 	watch->polled = (monotime_t){ 0 };
 	watch->is_beginning = true;
+	local_ask_turn(watch->server->local, TURN_STEP);
 }
 
 void
@@ -314,6 +330,7 @@ page_watch_compare(struct page_watch *watch, bool is_routine)
 		return;
 	watch->comparison_asked = now;
 	watch->next.compares = true;
+	local_ask_turn(watch->server->local, TURN_STEP);
 }
 
 void
