@@ -30,7 +30,7 @@ struct bad_page {
 	/* If the page is valid, but another node has it with this newer LSN: */
 	lsn_t wanted;
 	char peer[NAME_MAX_LEN + 1];
-	bool is_zeroed;
+	lsn_t found; /* the LSN here; 0 for zeroes */
 	/* A third node that has this node's version, if either may be right. */
 	char ally[NAME_MAX_LEN + 1];
 	/* These are of the last look at the other nodes. */

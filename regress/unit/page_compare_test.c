@@ -116,6 +116,10 @@ test_damage(void)
 	is_text(part.text,
 	    "a relation (file " TABLE ", block 3 is older than on n2)",
 	    "a lost DELETE is damage");
+	change(&pg, 3, 400, ROW, 0);
+	change(&other.pg, 3, 400, ROW, 0);
+	is_int(after_rounds(1), PAGES_SOUND,
+	    "until a restore has set both back");
 	begin();
 	cut(&pg, 99);
 	after_verify();

@@ -28,6 +28,7 @@ static PGresult *answer_fetch(PGconn *conn, const char *sql, const char *file,
 #include "../../src/postgres/sql/page_record.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 
+#include "lib/fail.h"
 #include "tap.h"
 
 #ifdef MUTANTS

@@ -58,6 +58,12 @@ test_confirmation(void)
 	is_int(after_rounds(1), PAGES_SOUND, "until it verifies");
 }
 
+static const char released_marker[] =
+    "{\"reading\": 1, \"wanted\": 0, \"overflowed\": false, \"asked_us\": 1,"
+    " \"verified_us\": 2, \"found_us\": 3, \"failure_us\": 0, \"backup_us\": 0,"
+    " \"unsearched_us\": 0, \"file\": \"base/5/1259\", \"block\": 4, \"pages\":"
+    " {\"" TABLE "\": {\"lost\": false, \"block\": 70, \"corrupt\": true}}}";
+
 static void
 test_signs(void)
 {
@@ -75,6 +81,13 @@ test_signs(void)
 	facts.budget = 0;
 	is_int(after_rounds(1), PAGES_SOUND,
 	    "a reset of statistics is no sign");
+	write_file(TABLE, 0, 70);
+	marker_write(pg.state_dir, MARKER_PAGES, released_marker, errmsg);
+	restart_agent();
+	ok(after_rounds(1) == PAGES_CORRUPT && part.verified_us == 2 &&
+		strstr(part.text, "block 70") != NULL,
+	    "the record of release 0.4.0 is read");
+	write_file(TABLE, 0, -1);
 	marker_write(pg.state_dir, MARKER_PAGES, "garbled", errmsg);
 	restart_agent();
 	is_int(after_rounds(1), PAGES_SUSPECTED, "a garbled record is one");

@@ -395,7 +395,7 @@ look_at(struct peer_session *s, struct page_record *record,
 	struct bad_page page = { .place = *place,
 		.wanted = page_lsn(pair.other),
 		.is_lost = pair.own_len < (int)s->format.bytes,
-		.is_zeroed = page_lsn(pair.own).value == 0 };
+		.found = page_lsn(pair.own) };
 
 	shorten_copy(page.peer, sizeof(page.peer), s->peer->name);
 	page_record_note(record, &page);

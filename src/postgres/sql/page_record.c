@@ -13,103 +13,16 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/clock.h"
-#include "lib/fail.h"
-#include "lib/json_text.h"
 #include "lib/marker.h"
 #include "page_catalog.h"
 #include "page_compare.h"
+#include "page_marker.h"
 #include "postgres/postgres_agent_access.h"
 #include "postgres/tablespaces.h"
 
 #define RELATION MATCH_NUMBER "?(_fsm|_vm|_init)?(." MATCH_NUMBER ")"
 
 #define SEARCH_AGAIN_US 60000000
-
-/* ---- the marker ---- */
-
-#define LAYOUT "{s:i,s:i,s:b,s:I,s:I,s:I,s:I,s:I,s:I,s:s,s:i,s:o}"
-#define MEMBERS(at, r, overflowed, file, block, pages)                         \
-	"reading", at(r)->reading, "wanted", at(r)->wanted, "overflowed",      \
-	    overflowed, "asked_us", at(r)->asked_us, "verified_us",            \
-	    at(r)->verified_us, "found_us", at(r)->found_us, "failure_us",     \
-	    at(r)->failure_us, "backup_us", at(r)->backup_us, "unsearched_us", \
-	    at(r)->unsearched_us, "file", file, "block", block, "pages", pages
-
-/* A marker that cannot be understood may have listed corrupt pages. */
-static void
-load(struct page_record *record, const char *state_dir)
-{
-	char text[8192], errmsg[ERRMSG_MAX];
-	const int found = marker_read(state_dir, MARKER_PAGES, text,
-	    sizeof(text), errmsg);
-	json_t *all = json_loads(found == 0 ? text : "", 0, NULL),
-	       *pages = NULL, *entry;
-	const char *file = "";
-	int overflowed = 0;
-
-	record->asked_us = clock_wall_us();
-	if (found != FILE_MISSING &&
-	    json_unpack(all, LAYOUT,
-		MEMBERS(&, record, &overflowed, &file, &record->next.block,
-		    &pages)) != 0)
-		record->wanted = READ_SUSPECTED;
-	record->overflowed = overflowed;
-	record->list_bytes = json_number_of(all, "list_bytes");
-	shorten_copy(record->next.file, sizeof(record->next.file), file);
-	json_object_foreach(pages, file, entry) {
-		struct bad_page *page = &record->pages[record->count];
-
-		if (record->count == PAGE_FILES_MAX)
-			break;
-		shorten_copy(page->place.file, sizeof(page->place.file), file);
-		page->place.block = (uint32_t)json_number_of(entry, "block");
-		page->strikes = json_flag(entry, "corrupt") ? PAGE_STRIKES : 0;
-		page->is_lost = json_flag(entry, "lost");
-		page->is_zeroed = json_flag(entry, "zeroed");
-		page->wanted.value = (uint64_t)json_number_of(entry, "wanted");
-		shorten_copy(page->peer, sizeof(page->peer),
-		    json_text(entry, "peer"));
-		shorten_copy(page->ally, sizeof(page->ally),
-		    json_text(entry, "ally"));
-		record->count++;
-	}
-	json_decref(all);
-	record->is_loaded = true;
-}
-
-static int
-save(struct page_record *record, const char *state_dir, char *errmsg)
-{
-	json_t *pages = json_object(), *all;
-	char *text;
-	int result = 0;
-
-	for (size_t i = 0; i < record->count; i++) {
-		const struct bad_page *page = &record->pages[i];
-
-		json_object_set_new(pages, page->place.file,
-		    json_pack("{s:b,s:i,s:b,s:b,s:I,s:s,s:s}", "lost",
-			page->is_lost, "block", page->place.block, "corrupt",
-			page->strikes >= PAGE_STRIKES, "zeroed",
-			page->is_zeroed, "wanted",
-			(json_int_t)page->wanted.value, "peer", page->peer,
-			"ally", page->ally));
-	}
-	all = json_pack(LAYOUT,
-	    MEMBERS(, record, record->overflowed, record->next.file,
-		record->next.block, pages));
-	json_object_set_new(all, "list_bytes",
-	    json_integer(record->list_bytes));
-	text = json_dumps(all, 0);
-	if (text == NULL)
-		result = fail(errmsg, "out of memory");
-	else if (fnv_add_text(FNV_BEGIN, text) != record->saved_hash &&
-	    (result = marker_write(state_dir, MARKER_PAGES, text, errmsg)) == 0)
-		record->saved_hash = fnv_add_text(FNV_BEGIN, text);
-	free(text);
-	json_decref(all);
-	return result;
-}
 
 /* ---- the listed pages ---- */
 
@@ -135,18 +48,21 @@ bad_if(int answer)
 	return answer > 0 ? PAGE_BAD : PAGE_FILE_ENDED;
 }
 
-/* A corrupt page stays listed while the node that has it does not answer. */
+/*
+ * A corrupt page stays listed while the node that has it does not answer.  One that
+ * has changed in any way is compared anew, because a restore can make it older.
+ */
 static enum page_result
 recheck_behind(const struct postgres *pg, const struct page_round *round,
     const struct bad_page *page)
 {
 	uint8_t bytes[PAGE_BYTES_MAX];
 	char ignored[ERRMSG_MAX];
+	const int len = page_read(pg->data_dir, &round->format, &page->place,
+	    bytes, ignored);
 	enum page_result in_catalog;
 
-	(void)page_read(pg->data_dir, &round->format, &page->place, bytes,
-	    ignored);
-	if (page_lsn(bytes).value >= page->wanted.value ||
+	if ((len != -1 && page_lsn(bytes).value != page->found.value) ||
 	    page->verdict == PAGE_FILE_ENDED)
 		return PAGE_FILE_ENDED;
 	in_catalog = bad_if(page_catalog_is_replicated(pg, page->place.file));
@@ -511,7 +427,7 @@ page_record_advance(struct page_record *record, const struct postgres *pg,
 	int ended = 0;
 
 	if (!record->is_loaded)
-		load(record, pg->state_dir);
+		page_marker_load(record, pg->state_dir);
 	if (round->format.bytes == 0)
 		return 0;
 	if (round->has_new_database)
@@ -541,7 +457,7 @@ page_record_advance(struct page_record *record, const struct postgres *pg,
 		record->wants_comparison = false;
 		page_compare_lists(record, pg, round);
 	}
-	return saves ? save(record, pg->state_dir, errmsg) : 0;
+	return saves ? page_marker_save(record, pg->state_dir, errmsg) : 0;
 }
 
 /* ---- the report ---- */
@@ -565,7 +481,7 @@ describe(const struct bad_page *page, char text[TEXT_MAX_LEN + 1])
 	else
 		text_append(text, TEXT_MAX_LEN + 1, ", block %u is %s on %s)",
 		    page->place.block,
-		    page->is_zeroed ? "zeroed, but not" : "older than",
+		    page->found.value == 0 ? "zeroed, but not" : "older than",
 		    page->peer);
 }
 
