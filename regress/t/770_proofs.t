@@ -69,6 +69,8 @@ subtest 'the commit' => sub {
 	    '... and does not reach a logical consumer');
 	$t->sql('n1', q{SELECT pg_drop_replication_slot('s')},
 	    q{ALTER SYSTEM SET archive_timeout = '1h'}, 'SELECT pg_reload_conf()');
+	# The agent takes back what the slot has needed, and each reload costs a commit.
+	$t->wait_until(sub { ($n1->answer('SHOW hot_standby_feedback') // '') eq 'off' }, 60, 'the reload');
 	wait_renewed($n1, 'commit');
 	$xid = next_xid();
 	ok(wait_renewed($n1, 'commit'), 'with archive_timeout the proof holds');
