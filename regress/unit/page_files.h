@@ -233,7 +233,8 @@ make_node(struct postgres *node)
 #ifdef MUTANTS
 	mutant = getenv("MUTANT");
 #endif
-	strcpy(node->data_dir, "/tmp/page_files.XXXXXX");
+	shorten_copy(node->data_dir, sizeof(node->data_dir),
+	    "/tmp/page_files.XXXXXX");
 	if (mkdtemp(node->data_dir) == NULL)
 		abort();
 	memcpy(node->state_dir, node->data_dir, sizeof(node->state_dir));

@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/shorten.h"
+
 #define FORMAT "lsns 1"
 
 struct page_run {
@@ -62,7 +64,7 @@ page_list_add(const char *data_dir, int64_t length,
 {
 	struct page_run run = { .first.block = first->block, .count = count };
 
-	strcpy(run.first.file, first->file);
+	shorten_copy(run.first.file, sizeof(run.first.file), first->file);
 	length = write_at(data_dir, length, &run, sizeof(run), errmsg);
 	return length < 0 ?
 	    -1 :

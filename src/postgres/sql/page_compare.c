@@ -21,7 +21,7 @@
 #define ANSWER_MS   30000
 #define PATIENCE_MS 5000
 #define PAUSE_MS    50
-#define FETCH_BYTES (1024 * 1024)
+#define FETCH_BYTES ((size_t)1024 * 1024)
 /* A standby that once ran without wal_log_hints has other LSNs on all pages. */
 #define HINTED_PAGES_MAX 64
 
@@ -248,7 +248,8 @@ judge_listed(struct peer_session *s, struct page_record *record)
 		if (other_is_better(s, page, &pair)) {
 			page->verdict = PAGE_BAD;
 			if (page->peer[0] == '\0')
-				strcpy(page->peer, s->peer->name);
+				shorten_copy(page->peer, sizeof(page->peer),
+				    s->peer->name);
 			has_better |= page->strikes >= PAGE_STRIKES - 1;
 		} else if (page->verdict == PAGE_FAILED &&
 		    strcmp(page->peer, s->peer->name) == 0 &&
@@ -267,7 +268,7 @@ note_ally(struct bad_page *page)
 {
 	if (lsn_is_known(page->wanted) && page->verdict == PAGE_BAD &&
 	    page->twin != NULL && !RULE_OFF("stray-page-disputed"))
-		strcpy(page->ally, page->twin->name);
+		shorten_copy(page->ally, sizeof(page->ally), page->twin->name);
 }
 
 /* A node that does not answer still has the page that it was seen to have. */
@@ -432,7 +433,8 @@ merge_lists(struct peer_session *s, struct page_record *record,
 	while (page_list_find_newer(own, other, redo)) {
 		if (strcmp(file.file, other->place.file) != 0) {
 			file = (struct file_progress){ 0 };
-			strcpy(file.file, other->place.file);
+			shorten_copy(file.file, sizeof(file.file),
+			    other->place.file);
 			file.is_settled = is_in_newer_database(s->pg, file.file,
 			    own_head);
 		}
