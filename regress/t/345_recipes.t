@@ -154,7 +154,7 @@ recipe 'collations' => sub {
 };
 
 recipe 'every node has corrupt pages' => sub {
-	my ($item) = Manual::source('failover-backup.7') =~ /^- \*\*Every node has them(.*?)\n\n/ms;
+	my ($item) = Manual::source('failover-backup.7') =~ /^- \*\*Every node has the same ones(.*?)\n\n/ms;
 	my @steps = map { $_->{line} } Manual::steps('failover-backup.7', 'A table was dropped');
 
 	shop($_) for 'CREATE TABLE orders AS SELECT generate_series(1, 1000) AS id', 'VACUUM FREEZE orders';
