@@ -23,6 +23,7 @@ struct page_watch { /* all zero at first, but for these two */
 	uint64_t databases; /* the sum of their OIDs */
 	pid_t postmaster;   /* the one that "next" describes */
 	monotime_t polled, rechecked, asked, comparison_asked;
+	monotime_t round_ended;
 };
 
 void page_watch_turn(struct page_watch *watch, const struct view *view);

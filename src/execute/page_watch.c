@@ -105,6 +105,7 @@ round_done(void *arg, const char *error)
 		log_info("pages", "%s", watch->record.comparison.gap);
 	page_record_report(&watch->record, &watch->found, &watch->compared);
 	watch->is_beginning = watch->next.wanted != READ_NONE;
+	watch->round_ended = local_clock(watch->server->local);
 	if (before.is_reading)
 		local_ask_turn(watch->server->local, TURN_STEP);
 	watch->found.lacks_checksums = job->round.format.bytes != 0 &&

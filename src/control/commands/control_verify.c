@@ -11,7 +11,7 @@
 #include "health/check.h"
 #include "lib/clock.h"
 
-/* An agent runs a round at least every ten seconds while its server answers. */
+/* Rounds may be long, but at most ten seconds apart while the server answers. */
 #define SILENT_MS 30000
 
 static bool
@@ -32,8 +32,8 @@ find_obstacle(const struct request *r)
 		return "PostgreSQL is not running";
 	if (damage->kind != DAMAGE_NONE)
 		return damage->text;
-	if (request_has_waited(r, SILENT_MS) &&
-	    background_is_due(&watch->rounds, r->local->now, SILENT_MS))
+	if (request_has_waited(r, SILENT_MS) && !watch->rounds.busy &&
+	    monotime_diff_ms(r->local->now, watch->round_ended) >= SILENT_MS)
 		return "PostgreSQL does not answer";
 	return NULL;
 }
