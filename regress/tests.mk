@@ -69,7 +69,7 @@ MUTANTS		= $(addprefix obj/mutants/,sim raft_test gate_test \
 		  handover_test handover_steps_test wal_memory_test losses_test \
 		  decide_backup_test archive_push_test replication_tls_test \
 		  site_wait_test decide_site_test sections_test page_record_test \
-		  page_compare_test \
+		  page_compare_test checksums_test checksum_rule_test \
 		  tablespace_disks_test doubt_test file_record_test wal_reader_test \
 		  directory_walk_test own_files_test saving_test $(BACKUP_TESTS))
 FUZZ_FLAGS	= -O1 -g1 -fno-omit-frame-pointer -fsanitize=address,undefined \
@@ -221,7 +221,8 @@ obj/mutants/children_test: obj/mutants/regress/unit/children_test.o \
 obj/mutants/own_files_test: obj/mutants/regress/unit/own_files_test.o $(BASE)
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
-obj/mutants/page_record_test obj/mutants/page_compare_test: obj/mutants/%: \
+obj/mutants/page_record_test obj/mutants/page_compare_test \
+obj/mutants/checksums_test: obj/mutants/%: \
 		obj/mutants/regress/unit/%.o $(ARCHIVES)
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
@@ -231,6 +232,7 @@ obj/mutants/tablespace_disks_test: \
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
 obj/mutants/file_record_test: obj/mutants/regress/unit/file_record_test.o \
+		obj/mutants/src/postgres/data/file_record.o \
 		obj/mutants/src/core/health/doubt.o $(ARCHIVES)
 	$(call say,LD)
 	$(link) $(ALL_LIBS)

@@ -80,6 +80,7 @@ struct order {
 				 * made under this incarnation; 0 = any */
 	uint32_t restore;	/* SEAL: the restored copy of this timeline is to
 				 * be the data directory; 0 = none is */
+	bool adds_checksums;	/* RESTART: while PostgreSQL is stopped */
 	bool new_version;	/* SEAL: the major version has just changed */
 	uint8_t handover;	/* enum handover */
 	bool leads;		/* WATCH: it is the primary, as far as was seen,

@@ -510,8 +510,12 @@ struct report_integrity {
 struct report_comparison {
 	int64_t list_us;	/* when its list of pages was completed; 0 = none */
 	char gap[TEXT_MAX_LEN + 1];	/* why a comparison failed, or "" */
+	bool has_failed;	/* ... and no delayed standby was the cause. */
+	bool skips_encrypted;	/* The read has left out files of pg_tde. */
 	/* Its page may be the right one after all, so only a person repairs it. */
 	bool is_disputed;
+	/* A lost page that it has changed as the primary within a day, or "". */
+	char overwritten[TEXT_MAX_LEN + 1];
 	bool has_refused_copy;	/* Its last clone has met a corrupt page. */
 	uint32_t count;
 	struct peer_pages {
@@ -520,6 +524,25 @@ struct report_comparison {
 		bool has_better;
 		int64_t list_us;	/* of its list that was compared, or 0 */
 	} peers[MEMBERS_MAX];
+};
+
+/* What the user's archive has beyond the cluster's timelines; see timeline_watch.h. */
+struct report_timelines {
+	uint32_t archived;	/* the newest; 0 = none */
+	bool is_searching;	/* for the present seal */
+};
+
+enum checksum_state {
+	CHECKSUMS_UNREPORTED,	/* The agent cannot add them. */
+	CHECKSUMS_UNKNOWN,	/* No server answers. */
+	CHECKSUMS_OFF,
+	CHECKSUMS_ON
+};
+
+/* Whether the running server has data checksums; see checksum_rule.h. */
+struct report_checksums {
+	uint8_t state;		/* enum checksum_state */
+	char error[TEXT_MAX_LEN + 1];	/* why it could not get them, or "" */
 };
 
 /* Whether a standby's host has the collation versions of the primary's host. */
@@ -614,7 +637,9 @@ struct report_window {
 	X(33, sorting)							\
 	X(34, tls)							\
 	X(35, doubt)							\
-	X(36, comparison)
+	X(36, comparison)						\
+	X(37, checksums)						\
+	X(38, timelines)
 
 /*
  * The fields that reports have gained since version 1 of their frame.  They

@@ -36,7 +36,7 @@
  *   whatever else a base backup leaves out.  They are removed.
  * - All other files, such as pg_xact, pg_multixact, pg_commit_ts, pg_logical
  *   and the relation maps.  They are always compared.
- * - All pages, by pg_checksums.  Both pg_control files must agree on checksums.
+ * - The checksums of all pages.  The result has checksums only if both nodes do.
  *
  * What stays must also survive a power failure (copy_sync.c).
  *
@@ -82,8 +82,6 @@ struct rewind_facts {
 	bool inconsistent;
 	/* The node has data checksums or wal_log_hints. */
 	bool hints_logged;
-	/* The node and the source either both have checksums or both do not. */
-	bool same_checksums;
 	/* Both nodes have had full_page_writes on since the checkpoint. */
 	bool full_page_writes;
 	/* The node has been a standby since the checkpoint. */

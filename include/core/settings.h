@@ -137,6 +137,9 @@ enum {
 	X(NUMBER, copy_corrupt_pages, "copy_corrupt_pages", SETTING_OPTIONAL,  \
 	    WORDS(0, "off", "on"),                                             \
 	    "off or on: clones and rewinds accept corrupt pages")              \
+	X(NUMBER, add_checksums, "add_checksums", SETTING_OPTIONAL,            \
+	    WORDS(ADD_CHECKSUMS_AUTO, "auto", "at_once", "off"),               \
+	    "auto, at_once or off: when nodes get data checksums")             \
 	X(NUMBER, clone_from_backup, "clone_source", SETTING_OPTIONAL,         \
 	    WORDS(0, "auto", "backup"),                                        \
 	    "auto or backup: where a clone comes from without --source")       \
@@ -163,6 +166,12 @@ enum {
 	    BYTES(67108864, 8388608, INT64_C(17179869184)),                    \
 	    "how much a standby reads per second to warm its cache")
 /* clang-format on */
+
+enum add_checksums {
+	ADD_CHECKSUMS_AUTO,
+	ADD_CHECKSUMS_AT_ONCE,
+	ADD_CHECKSUMS_OFF
+};
 
 enum sslmode {
 	SSLMODE_PREFER,

@@ -69,14 +69,16 @@ enum job_step {
 /*
  * How a restart job treats the primary.  RESTART_STUCK leaves the primary
  * alone: the coordinator starts such a job by itself for a standby that cannot
- * replay, and ends it when the standby replays again.
+ * replay, and ends it when the standby replays again.  So does RESTART_CHECKSUMS,
+ * whose standby gets data checksums while it is stopped.
  */
 enum restart_primary {
 	RESTART_NONE,
 	RESTART_HAND_OVER,
 	RESTART_IN_PLACE,
 	RESTART_IN_PLACE_FIRST,
-	RESTART_STUCK
+	RESTART_STUCK,
+	RESTART_CHECKSUMS
 };
 
 struct job {

@@ -42,6 +42,7 @@
 	X(STEP_RECLONE, "copy the data directory again")		\
 	X(STEP_CLONE, "copy the data directory")			\
 	X(STEP_TAKE_RESTORED, "switch to the restored copy")		\
+	X(STEP_ADD_CHECKSUMS, "add data checksums")			\
 	X(STEP_KEEP_CLONE, "keep the finished copy of the data directory") \
 	X(STEP_UNDO_CLONE, "remove the copy")
 
@@ -62,6 +63,7 @@ enum step {
 struct step_facts {
 	struct order order;
 	bool failed;		/* this very order has failed: tried once */
+	bool done;		/* ... or has been carried out */
 	int64_t order_age_ms;
 	int64_t detect_ms;	/* setting */
 	bool others_hold;	/* standbys hold what it acknowledged */

@@ -19,14 +19,15 @@ enum window_step_kind {
 	WINDOW_TURN,	 /* The host may put its node into maintenance. */
 	WINDOW_RESTART,	 /* of PostgreSQL on one node */
 	WINDOW_SETTINGS, /* restart --rolling --pending */
-	WINDOW_DRILL	 /* a switchover */
+	WINDOW_DRILL,	 /* a switchover */
+	WINDOW_CHECKSUMS /* is no part of the round; see checksum_rule.h */
 };
 
 struct window_step {
 	uint8_t kind;	    /* enum window_step_kind */
 	bool is_now;	    /* a turn that does not wait for the window */
 	bool is_skipped;    /* a turn that is not asked for, or not allowed */
-	uint32_t member_id; /* For the last two kinds, it is the primary. */
+	uint32_t member_id; /* For settings and a drill, it is the primary. */
 };
 
 /* The row stores the numbers in this order, and then the text. */
@@ -44,6 +45,11 @@ struct window_record {
 	} nodes[MEMBERS_MAX];	 /* as in state->members */
 	/* The last turn whose work has failed. */
 	int64_t failed_member_id, failed_ticket;
+	struct {
+		int64_t primary_lacks; /* as far as was last known */
+		int64_t announced_s;   /* when its switchover was announced */
+		int64_t step, begun_s; /* the last step */
+	} checksums;
 	char stopped[TEXT_MAX_LEN + 1]; /* why the round has stopped, or "" */
 };
 

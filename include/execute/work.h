@@ -15,6 +15,7 @@
 
 #include "core/unmanaged_postgres.h"
 #include "lib/task.h"
+#include "postgres/checksums.h"
 #include "postgres/file_record.h"
 #include "postgres/postgres_replay_end.h"
 #include "postgres/probe_sql.h"
@@ -118,6 +119,12 @@ struct stray_work {
 	struct stray_facts facts;
 	/* the postmaster, or else the oldest process */
 	struct procfs_entry process;
+};
+
+/* TASK_ADD_CHECKSUMS gives the files of the stopped server data checksums. */
+struct checksum_work {
+	struct work work;
+	struct checksum_progress *progress;
 };
 
 /* ---- quick checks that world->perform runs in the main loop ---- */

@@ -60,6 +60,8 @@ struct finish_work {
 	uint64_t system_identifier;
 	/* for the marker: the incarnation for which the clone was ordered */
 	uint32_t incarnation;
+	/* Unless this is NULL, a copy without data checksums gets them. */
+	struct checksum_progress *checksums;
 	bool cloned;  /* mark the clone as complete */
 	bool spoiled; /* result: the copy must be made again */
 };

@@ -52,6 +52,7 @@ struct give_work {
 	/* the server may be started read-write */
 	bool leads;
 	bool keeps_certificate; /* see postgres_plain.h */
+	bool drops_checksums;	/* The primary has none. */
 };
 
 #endif

@@ -14,6 +14,9 @@
 #include "postgres/file_record.h"
 #include "postgres/logical_slots.h"
 
+/* The agent may put a test before the cluster's restore_command. */
+#define RESTORE_LINE_SIZE (SETTING_LINE_MAX + 64)
+
 #define SYNC_TEXT_MAX	  1024
 #define HBA_ADDRESSES_MAX (MEMBERS_MAX + ORIGINS_MAX)
 
@@ -60,7 +63,7 @@ struct files {
 	 * directly.
 	 */
 	char archive_gate[CONF_PATH_MAX];
-	char restore_command[SETTING_LINE_MAX + 1];
+	char restore_command[RESTORE_LINE_SIZE];
 	uint64_t lines_hash;
 
 	/* The number of reload requests when this struct was filled. */

@@ -122,7 +122,7 @@ enum finding_judge {
 	X(TLS, "replication_tls", NODE, DEGRADED, "", \
 	    "TLS for replication fails, or its certificate expires within 14" \
 	    " days") \
-	X(PAGES, "page_checksums", REPORT, WARNING, "", \
+	X(PAGES, "page_checksums", REPORT, DEGRADED, "", \
 	    "a node has corrupt pages, or looks for them after a checksum " \
 	    "failure") \
 	X(BACKUP_SITE, "backup_site", NODE, WARNING, "", \
@@ -304,6 +304,9 @@ enum finding_judge {
 	X(backup_warning, WARNING, "", "the last backup ended with a warning") \
 	X(backup_damaged, WARNING, "backup list", \
 	    "the last backup has corrupt pages") \
+	X(page_overwritten, WARNING, "", \
+	    "a primary has written to a zeroed or outdated page within a day") \
+	X(no_checksums, NOTICE, "", "the node has no data checksums yet") \
 	X(indexes_suspect, WARNING, "", \
 	    "a former primary sorted text by another collation version, and " \
 	    "the indexes were not rebuilt since") \

@@ -65,6 +65,7 @@ background_run_fn window_look_run;
 
 /* ---- window_status.c ---- */
 void window_warn(struct assessment *s);
+void checksums_warn(struct assessment *s);
 /* Returns NULL if the window is off and no turn is asked for or under way. */
 json_t *window_status_json(const struct assessment *s);
 

@@ -73,6 +73,7 @@ enum task_kind {
 	TASK_FIND_STRAY,
 	TASK_KILL_STRAY,
 	TASK_ACCEPT_FILES,
+	TASK_ADD_CHECKSUMS,
 	/*
 	 * Short tasks, mostly checks of the local state, that orders depend on.
 	 */

@@ -159,6 +159,7 @@ enum backup_verb {
 	X(TEXT, node, "node", IF_SET)                                          \
 	X(TEXT, version, "version", IF_SET)                                    \
 	X(JSON, server, "server", IF_SET)                                      \
+	X(OPTIONAL_FLAG, has_checksums, "checksums", IF_SET)                   \
 	X(TEXT, ended, "ended", IF_SET) /* a session that was in the way */    \
 	X(JSON, schedules, "schedules", IF_SET)                                \
 	X(OPTIONAL_NUMBER, free_bytes, "free_bytes", IF_SET)                   \

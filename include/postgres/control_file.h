@@ -47,6 +47,11 @@ bool control_file_parse(struct control_file *control);
  */
 void control_file_set_standby(struct control_file *control, lsn_t min_recovery,
     uint32_t timeline);
+/* Changes control->bytes, which must be valid, to turn data checksums on or off. */
+void control_file_set_checksums(struct control_file *control, bool is_on);
+/* Does the same to the file of a stopped server, and flushes it.  [worker] */
+int control_file_store_checksums(const char *data_dir, bool is_on,
+    char *errmsg);
 
 /* Finds the start of a backup in the text of its label.  Returns 0 or -1. */
 int backup_label_start(const char *label, lsn_t *start);

@@ -63,6 +63,8 @@ struct page_record { /* all zero at first */
 	lsn_t listed_at;
 	int64_t since_us; /* when the newest read began that it has a list of */
 	bool wants_comparison;
+	/* The last lost page that this node has changed as the primary, or "". */
+	char overwritten[TEXT_MAX_LEN + 1];
 	struct report_comparison comparison;
 	size_t count;
 	struct bad_page pages[PAGE_FILES_MAX];
@@ -83,6 +85,8 @@ struct page_round {
 	struct page_format format;
 	/* Recovery may have replaced pages between these in memory only. */
 	lsn_t redo, end;
+	/* This node wrote the WAL between these, when it was last the primary. */
+	lsn_t wrote_from, wrote_to;
 	int64_t failure_us; /* PostgreSQL's last checksum failure */
 	int64_t backup_us;  /* when a backup last found corrupt pages here */
 	int wanted;	    /* enum page_read */

@@ -14,6 +14,10 @@
 #define PAGE_LSNS_MAX  4096
 #define PAGE_ABSENT    (-2) /* There is no such file. */
 
+#define PAGE_CHECKSUM_OFFSET 8
+
+#define MATCH_RELATION MATCH_NUMBER "?(_fsm|_vm|_init)?(." MATCH_NUMBER ")"
+
 struct page_format {
 	uint32_t bytes, per_file;
 	bool has_checksums;
@@ -33,6 +37,18 @@ lsn_t page_lsn(const void *page);
  */
 bool page_is_sound(const struct page_format *format, const char *file,
     uint32_t block, const void *page);
+/*
+ * Gives a page its checksum, unless it is new.  Returns 1 if that has changed it, or
+ * 0.  Returns -1, and leaves it as it is, if it is no page that PostgreSQL would read.
+ */
+int page_set_checksum(const struct page_format *format, const char *file,
+    uint32_t block, void *page);
+/*
+ * Returns true if the file's pages mean nothing without the keys of pg_tde.  The
+ * name of the keys' file is NULL for a relation that is never encrypted.
+ */
+bool page_may_be_encrypted(const char *data_dir, const char *file);
+const char *page_keys_file(const char *file, char name[PATH_BUFFER_SIZE]);
 /*
  * Returns true if the page lacks a change that a sound page of the same history
  * has.  WAL records for hint bits do not give a page the same LSN on every node,

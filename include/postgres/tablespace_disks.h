@@ -13,7 +13,7 @@
 
 /*
  * Records in MARKER_DISKS which tablespaces the running server needs, and whether
- * the directory of one has been replaced since it started.  Only a new copy of the
+ * a disk of one was mounted or unmounted since it started.  Only a new copy of the
  * data removes the latter.  Returns 0 or -1.
  */
 int tablespace_disks_watch(const struct postgres *pg,

@@ -97,6 +97,13 @@ task_ends(struct sim_event *event)
 	struct task *task = event->data;
 
 	event->data = NULL; /* the done callback owns the task now */
+	if (task->kind == TASK_ADD_CHECKSUMS &&
+	    event->node->adds_checksums_slowly &&
+	    !((struct checksum_work *)task)->progress->must_stop) {
+		sim_plan(10 * MS, task_ends, event->node, LAYER_AGENT)->data =
+		    task;
+		return;
+	}
 	(void)perform(&event->node->world, task);
 	task->done(task);
 }

@@ -435,6 +435,11 @@ carry_out(struct node *node, struct task *task)
 	case TASK_KILL_STRAY:
 		pg_kill(node);
 		return 0;
+	case TASK_ADD_CHECKSUMS:
+		if (((struct checksum_work *)work)->progress->must_stop)
+			return fail(errmsg, "the work was interrupted");
+		node->checksums = CHECKSUMS_ON;
+		return 0;
 	case TASK_ACCEPT_FILES:
 		if (node->is_outdated)
 			sim_fail("files", "n%u goes on with outdated files",

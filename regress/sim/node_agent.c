@@ -162,6 +162,9 @@ fill_report(struct agent_services *services, struct report *report)
 	if (node_served(services)->has_corrupt_pages)
 		report->more.integrity.pages = PAGES_CORRUPT;
 	model_report_pages(node_served(services), report);
+	report->more.checksums.state = node_served(services)->checksums;
+	report->more.timelines.archived =
+	    node_served(services)->archived_timeline;
 	report->more.tls = node_served(services)->tls;
 	report->more.tls.is_unknown |= report->more.tls.mode != SSLMODE_PREFER &&
 	    report->pg_state != PG_RUNNING;

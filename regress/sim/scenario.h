@@ -50,7 +50,7 @@
 	X(refused_list_misread)						\
 	/* scenario_promote.c */					\
 	X(candidate_dies) X(burnt_timeline) X(unknown_history)		\
-	X(history_appears) X(joined_ahead) X(late_with_more)		\
+	X(history_appears) X(history_archived) X(joined_ahead) X(late_with_more)		\
 	X(candidate_dies_open) X(promoted_again) X(follower_behind)	\
 	X(long_replay)							\
 	/* scenario_durability.c */					\
@@ -82,6 +82,7 @@
 	X(restart_coordinator_dies) X(restart_keeps_k)			\
 	X(restart_in_place) X(stuck_restarted)				\
 	/* scenario_window.c */						\
+	X(checksums_round) X(checksums_give_way)			\
 	X(window_round) X(window_host_lost) X(window_keeps_writes)	\
 	X(window_waits)							\
 	/* scenario_cold.c */						\

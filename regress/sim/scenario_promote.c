@@ -136,6 +136,19 @@ scenario_history_appears(void)
 	expect(epoch_now() >= 3, "what opened on it is ended");
 }
 
+void
+scenario_history_archived(void)
+{
+	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	standby(0)->archived_timeline = 5;
+	run_ms(2000);
+	node_crash_host(primary());
+	until(is_promoting, 5000, "a promotion");
+	expect(state_reign(sim.truth)->timeline == 6,
+	    "it takes a timeline that the archive does not have");
+	end_well();
+}
+
 /*
  * The standbys of the next primary stand ready for its first commits: those
  * are kept as well when nobody has said yet that its epoch is open.

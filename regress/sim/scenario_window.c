@@ -123,6 +123,8 @@ play_coordinator(void)
 	job.u.job.alone = decide_is_alone(input.state);
 	if (move.step.member_id == primary()->id)
 		job.u.job.primary = RESTART_HAND_OVER;
+	else if (move.step.kind == WINDOW_CHECKSUMS)
+		job.u.job.primary = RESTART_CHECKSUMS;
 	propose(&job);
 }
 
@@ -270,4 +272,84 @@ scenario_window_waits(void)
 	expect(steps_begun == 3 && record().stopped[0] != '\0',
 	    "a step that has no effect is tried only twice");
 	end_well();
+}
+
+static void
+lack_checksums(void)
+{
+	world(3, DURABILITY_REQUIRED, FAILOVER_WAIT_SEAL);
+	open_window();
+	for (uint32_t i = 0; i < sim.node_count; i++)
+		sim.nodes[i]->checksums = CHECKSUMS_OFF;
+}
+
+static bool
+standbys_have_checksums(void)
+{
+	return is_done() && standby(0)->checksums == CHECKSUMS_ON &&
+	    standby(1)->checksums == CHECKSUMS_ON;
+}
+
+static void
+checksums_round(uint32_t point)
+{
+	struct node *leader;
+
+	lack_checksums();
+	play(point * INT64_C(1500), standbys_have_checksums);
+	leader = coordinator();
+	if (leader != NULL && point > 0) {
+		node_kill_agent(leader);
+		node_start_agent(leader);
+	}
+	play(120000, standbys_have_checksums);
+	expect(standbys_have_checksums(), "both standbys get checksums");
+	expect(epoch_now() == 1, "the primary stays until its time has come");
+	end_well();
+}
+
+void
+scenario_checksums_round(void)
+{
+	sweep(10, checksums_round);
+}
+
+static bool
+is_adding_checksums(void)
+{
+	const struct job *job = state_running_job(sim.truth, JOB_RESTART);
+
+	return job != NULL && job->step == JOB_STEP_DOWN;
+}
+
+/* The other standby is lost at point 0, and the primary at point 1. */
+static void
+checksums_give_way(uint32_t point)
+{
+	struct node *stopped, *other;
+
+	lack_checksums();
+	standby(0)->adds_checksums_slowly = true;
+	standby(1)->adds_checksums_slowly = true;
+	play(60000, is_adding_checksums);
+	run_ms(60000);
+	expect(is_adding_checksums(), "the job has its time");
+	if (sim.failed)
+		return;
+	stopped = standby(standby(1)->id ==
+	    state_running_job(sim.truth, JOB_RESTART)->member_id);
+	other = standby(stopped == standby(0));
+	node_crash_host(point == 0 ? other : primary());
+	run_ms(20000);
+	expect(is_serving() && !is_adding_checksums() &&
+		sync_list_names(&sim.truth->sync, stopped->id) !=
+		    (primary() == stopped),
+	    "commits go on with the standby that was stopped");
+	end_well();
+}
+
+void
+scenario_checksums_give_way(void)
+{
+	sweep(2, checksums_give_way);
 }

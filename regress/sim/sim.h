@@ -499,6 +499,9 @@ struct node {
 	bool has_corrupt_pages, sorts_otherwise;
 	uint8_t lost_pages;		/* a bit for each; see model_pages.c */
 	bool compares_pages, disputes_pages;
+	uint8_t checksums;		/* enum checksum_state, of its files */
+	bool adds_checksums_slowly;	/* ... until it is told to stop */
+	uint32_t archived_timeline;	/* that another cluster has left */
 	struct report_tls tls;
 	bool checks_collations;		/* and has no result yet */
 	bool configured_differently;	/* from the first primary */

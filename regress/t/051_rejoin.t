@@ -166,6 +166,7 @@ $t->survives('the same without checksums, with an unlogged table' => sub {
 	my ($before) = @_;
 	my $rows = 'SELECT count(*) FROM unlogged_rows';
 
+	$t->ctl(qw(config set add_checksums=off));
 	for my $node ($t->standbys($before), $t->node($before->{primary})) {
 		$node->stop('agent');
 		$t->wait_until(sub { !$node->pids('postmaster', 'agent') },

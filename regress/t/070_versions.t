@@ -101,8 +101,9 @@ subtest 'adopted and cloned' => sub {
 	is($exit, 0, 'a standby is made') or diag($out, $err);
 	ok($t->wait_sync('n2'), 'commits wait for it');
 	is($n2->answer('SELECT n FROM old'), 1, 'it has the data');
-	is($n2->answer('SHOW data_checksums'), $major >= 18 ? 'on' : 'off',
+	is($n1->answer('SHOW data_checksums'), $major >= 18 ? 'on' : 'off',
 	    'initdb makes checksums from 18 on');
+	is($n2->answer('SHOW data_checksums'), 'on', 'a clone always has them');
 	is($n2->answer('SHOW wal_log_hints'), 'on',
 	    'a rewind does not depend on them');
 } or die "no cluster\n";

@@ -273,6 +273,33 @@ test_temporary_tablespace(void)
 	    "a tablespace for temporary files may be made anew");
 }
 
+/* Returns true if the change under a running server has the pages compared. */
+static bool
+is_compared_after(const char *command)
+{
+	run_server(POWER_CUT);
+	shell("touch data/global/pg_control");
+	must(chdir(pg.data_dir));
+	must(file_record_stamp(&pg, errmsg));
+	await_file_time(now_ns());
+	shell(command);
+	must(file_record_stamp(&pg, errmsg));
+	must(chdir(top));
+	return marker_exists(pg.state_dir, MARKER_UNPROVED, errmsg) == 1;
+}
+
+static void
+test_running(void)
+{
+	ok(!is_compared_after("mkdir " SPACE "/6 && touch " SPACE "/6/16400"),
+	    "a new database in a tablespace is no cause to compare");
+	ok(is_compared_after("rm -r " SPACE " && mkdir -p " SPACE
+			     "/5 && touch " SPACE "/5/16390"),
+	    "a directory that replay has made anew is");
+	ok(is_compared_after("mv space gone && mv copy/space . && rm -r gone"),
+	    "... and so is an older one");
+}
+
 int
 main(void)
 {
@@ -294,6 +321,7 @@ main(void)
 	test_times();
 	test_life_of_doubt();
 	test_temporary_tablespace();
+	test_running();
 	(void)entry_remove(top, errmsg);
 	return done_testing();
 }

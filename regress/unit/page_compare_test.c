@@ -82,6 +82,40 @@ after_verify(void)
 }
 
 static void
+test_overwritten(void)
+{
+	facts.wrote_from.value = 800;
+	facts.wrote_to.value = 850;
+	for (uint32_t lsn = 790; lsn < 880; lsn += 40) {
+		begin();
+		zero(&pg, 40);
+		after_verify();
+		change(&pg, 40, lsn, ROW + 30, 1);
+		after_rounds(1);
+		is_text(record.overwritten,
+		    lsn == 830 ? "a relation (file " TABLE ", block 40)" : "",
+		    "only the node's own write to a lost page is reported");
+	}
+	facts.wrote_to.value = 0;
+}
+
+static void
+test_failure(void)
+{
+	const struct page_peer prompt = { 2, false, "n2", "host=n2" };
+
+	begin();
+	other.is_down = true;
+	after_verify();
+	ok(compared.gap[0] != '\0' && !compared.has_failed,
+	    "a delayed standby may be left out");
+	facts.peers = &prompt;
+	after_verify();
+	ok(compared.has_failed, "any other node may not");
+	facts.peers = &peer;
+}
+
+static void
 test_damage(void)
 {
 	begin();
@@ -372,6 +406,8 @@ main(void)
 	facts.peers = &peer;
 	facts.peer_count = 1;
 	test_damage();
+	test_overwritten();
+	test_failure();
 	test_no_damage();
 	test_dispute();
 	test_indexes();

@@ -123,6 +123,15 @@ test_without_checksums(void)
 
 /* ---- a copy ---- */
 
+static struct entry *keys_at_source;
+
+struct entry *
+tree_find(const struct copy *copy, const char *path)
+{
+	(void)copy;
+	return strcmp(path, "pg_tde/5_keys") == 0 ? keys_at_source : NULL;
+}
+
 const char *
 tree_relation_suffix(const char *path)
 {
@@ -160,7 +169,7 @@ test_copy(void)
 	uint8_t page[BYTES];
 
 	copy.data_dir = pg.data_dir;
-	copy.format = format;
+	copy.format = copy.own_format = format;
 	make_page(page, 3, false);
 	make_page(at_source, 3, true);
 	ok(verify_fetched(&copy, &fetched, (char *)page, BYTES, errmsg) == 0 &&
@@ -171,6 +180,10 @@ test_copy(void)
 	ok(verify_fetched(&copy, &fetched, (char *)page, BYTES, errmsg) != 0 &&
 		copy.met_corrupt,
 	    "a corrupt page does not replace a sound one");
+	keys_at_source = fetched.entry;
+	is_int(verify_fetched(&copy, &fetched, (char *)page, BYTES, errmsg), 0,
+	    "... unless pg_tde may have encrypted it");
+	keys_at_source = NULL;
 	write_file(TABLE, 0, 3);
 	is_int(verify_fetched(&copy, &fetched, (char *)page, BYTES, errmsg), 0,
 	    "but it may replace a corrupt one");
@@ -186,6 +199,7 @@ is_refused(uint64_t shared_end, uint8_t page[BYTES])
 
 	copy = (struct copy){ .data_dir = pg.data_dir,
 		.format = format,
+		.own_format = format,
 		.shared_end = { shared_end } };
 	return verify_fetched(&copy, &fetched, (char *)page, BYTES, errmsg) !=
 	    0 &&

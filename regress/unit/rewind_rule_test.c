@@ -18,7 +18,6 @@ const char *mutant;
 #define LSN(n)	((lsn_t){ (n) })
 
 static const struct rewind_facts usual = { .hints_logged = true,
-	.same_checksums = true,
 	.full_page_writes = true,
 	.fork_between_records = true,
 	.fork = { 500 },
@@ -64,8 +63,6 @@ test_obstacles(void)
 	is_obstacle(&f, "has not finished replaying");
 	f.hints_logged = false;
 	is_obstacle(&f, "wal_log_hints");
-	f.same_checksums = false;
-	is_obstacle(&f, "only one of the two");
 	f.full_page_writes = false;
 	is_obstacle(&f, "full_page_writes");
 	f.unknown_record = true;

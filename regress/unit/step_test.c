@@ -585,6 +585,11 @@ look_at_standby(struct step_facts *f)
 	if (f->order.kind == ORDER_SEAL && f->order.seal_epoch > EPOCH &&
 	    !f->failed && !f->given_up)
 		look_at_restored(f);
+	if (f->order.kind == ORDER_RESTART) {
+		f->order.adds_checksums = true;
+		look_at(f);
+		f->order.adds_checksums = false;
+	}
 	if (f->order.kind != ORDER_FOLLOW && f->order.kind != ORDER_CLONE)
 		return;
 	f->unmet = true;
@@ -1043,6 +1048,10 @@ test_others(void)
 	is_step(f, STEP_WAIT, "later epoch", "not once it has sealed");
 	f = ordinary(ORDER_RESTART);
 	is_step(f, STEP_DONE, "", "it is stopped");
+	f.order.adds_checksums = true;
+	is_step(f, STEP_ADD_CHECKSUMS, "", "and gets checksums if so ordered");
+	f.done = true;
+	is_step(f, STEP_DONE, "", "but only once");
 	f = primary(ORDER_RESTART);
 	is_step(f, STEP_KILL, "another node", "one that thinks it leads");
 

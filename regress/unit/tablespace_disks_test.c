@@ -41,27 +41,13 @@ drop(const char *name)
 		abort();
 }
 
-static int64_t
-changed_ns(const char *name)
-{
-	struct stat st;
-
-	if (stat(PATH_JOIN(pg.data_dir, name), &st) != 0)
-		abort();
-	return st.st_ctim.tv_sec * 1000000000 + st.st_ctim.tv_nsec;
-}
-
-/* Time stamps advance in ticks, and a new directory must get a later one. */
+/* Has the tablespace's link lead to that directory. */
 static void
-recreate(void)
+mount_at(const char *directory)
 {
-	const int64_t before_ns = changed_ns(VERSION);
-
-	do
-		put("tick", "");
-	while (changed_ns("tick") <= before_ns);
-	drop(VERSION);
-	put(VERSION "/5/16385", "");
+	drop("pg_tblspc/16384");
+	if (symlink(directory, PATH_JOIN(pg.data_dir, "pg_tblspc/16384")) != 0)
+		abort();
 }
 
 static void
@@ -111,15 +97,17 @@ test_replaced(void)
 	put(VERSION "/5/16385", "");
 	put("standby.signal", "");
 	put("postmaster.opts", "a start");
+	mount_at("/proc");
 	watch("16384/0");
-	recreate();
+	mount_at("../disk");
 	put("postmaster.opts", "second start");
 	watch("16384/0");
 	ok(may_run(), "a tablespace may be moved while the server is stopped");
 
-	recreate();
+	mount_at("/proc");
 	watch("16384/0");
-	ok(!may_run(), "replay has recreated the directory");
+	mount_at("../disk");
+	ok(!may_run(), "a standby has run without the disk");
 	put("postmaster.opts", "the third start");
 	watch("16384/0");
 	ok(!may_run(), "... which no start cures");
@@ -139,8 +127,7 @@ main(void)
 	put("disk/other", "");
 	put("pg_tblspc/other", "");
 	ok(may_run(), "a server without tablespaces may run");
-	if (symlink("../disk", PATH_JOIN(pg.data_dir, "pg_tblspc/16384")) != 0)
-		return 1;
+	mount_at("../disk");
 	test_empty();
 	test_replaced();
 	(void)entry_remove(pg.data_dir, errmsg);

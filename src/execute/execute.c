@@ -77,6 +77,7 @@ gather(struct execute *ex, struct step_facts *f)
 	memset(f, 0, sizeof(*f));
 	f->order = ex->order;
 	f->failed = ex->result == ORDER_FAILED;
+	f->done = ex->result == ORDER_DONE;
 	f->order_age_ms = monotime_diff_ms(ex->local->now, ex->order_since);
 	if (successor_is_out(&ex->local->state))
 		f->order_age_ms = INT64_MAX;
@@ -327,6 +328,7 @@ static void (*const steps[STEP_COUNT])(struct execute *, const char *why) = {
 	[STEP_RECLONE] = do_clone,
 	[STEP_CLONE] = do_clone,
 	[STEP_TAKE_RESTORED] = do_take_restored,
+	[STEP_ADD_CHECKSUMS] = checksums_step,
 	[STEP_KEEP_CLONE] = do_keep_clone,
 	[STEP_UNDO_CLONE] = do_undo_clone,
 };
@@ -371,6 +373,7 @@ take_up(struct execute *ex, const struct order *order)
 		rejoin_forget_errors(ex);
 	ex->order = *order;
 	ex->run++;
+	ex->checksums.progress.must_stop = true;
 	/* Nothing that an older order began may delay a seal. */
 	if (ex->server->probe != NULL && order->kind == ORDER_SEAL &&
 	    (ex->busy != NULL || ex->checkpoint.running))
@@ -612,6 +615,7 @@ execute_fill_report(const struct execute *ex, struct report *report)
 	else
 		memcpy(report->message, ex->message,
 		    sizeof(report->message));
+	checksums_fill_report(ex, report);
 }
 
 bool
@@ -696,7 +700,7 @@ execute_shut_down(struct execute *ex)
 {
 	if (!ex->shutting_down)
 		clone_interrupt(ex);
-	ex->shutting_down = true;
+	ex->shutting_down = ex->checksums.progress.must_stop = true;
 	if (ex->server->guarded)
 		guarded_stop(ex->server);
 	if (ex->server->guarded || ex->busy != NULL)

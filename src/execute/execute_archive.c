@@ -205,24 +205,38 @@ is_on_first_timeline(const struct execute *ex)
 	    ex->server->control.timeline) <= 1;
 }
 
+/*
+ * PostgreSQL follows the last of an unbroken series of history files.  In the user's
+ * archive, those after the cluster's own are somebody else's.
+ */
 static const char *
-restore_line(const struct execute *ex, uint32_t upstream_id)
+restore_line(const struct execute *ex, uint32_t upstream_id,
+    char line[RESTORE_LINE_SIZE])
 {
-	return upstream_id != 0 && ex->order.kind == ORDER_FOLLOW &&
-	    ex->archive->run.feeds && !is_on_first_timeline(ex) ?
-	    ex->local->state.settings.restore_command : "";
+	const struct state *state = &ex->local->state;
+
+	if (upstream_id == 0 || ex->order.kind != ORDER_FOLLOW ||
+	    !ex->archive->run.feeds || is_on_first_timeline(ex))
+		return "";
+	if (repository_is_set(state, 0) ||
+	    state->settings.restore_command[0] == '\0')
+		return state->settings.restore_command;
+	snprintf(line, RESTORE_LINE_SIZE, "test %%f != %08X.history || exit 1; %s",
+	    ex->order.timeline + 1, state->settings.restore_command);
+	return line;
 }
 
 static uint64_t
 lines_hash(const struct execute *ex, uint32_t upstream_id)
 {
+	char restore[RESTORE_LINE_SIZE];
 	const char *line;
 	uint64_t hash = archive_line(ex, &line) ? 2 : 1;
 
 	hash += archived_is_kept(&ex->local->state) +
 	    2U * repository_is_set(&ex->local->state, 0);
 	return fnv_add_text(fnv_add_text(hash, line),
-	    restore_line(ex, upstream_id));
+	    restore_line(ex, upstream_id, restore));
 }
 
 bool
@@ -235,6 +249,7 @@ archive_is_due(const struct execute *ex)
 void
 archive_fill(struct execute *ex, struct files *files, uint32_t upstream_id)
 {
+	char restore[RESTORE_LINE_SIZE];
 	const char *line;
 
 	if (!ex->server->guarded)
@@ -249,7 +264,7 @@ archive_fill(struct execute *ex, struct files *files, uint32_t upstream_id)
 		    sizeof(files->archive_gate));
 	files->archive_mode = repository_is_set(&ex->local->state, 0);
 	snprintf(files->restore_command, sizeof(files->restore_command), "%s",
-	    restore_line(ex, upstream_id));
+	    restore_line(ex, upstream_id, restore));
 	files->lines_hash = lines_hash(ex, upstream_id);
 }
 

@@ -311,6 +311,11 @@ clone_finish(struct execute *ex, const char *name)
 	guarded_forget_control(ex->server);
 	finish->conf = ex->local->conf;
 	finish->cloned = ex->rejoin->clone.step == CLONE_FINISH;
+	ex->checksums.error[0] = '\0';
+	/* pg_rewind, which another manager may run, would mix the two kinds. */
+	if (finish->cloned && state_watched_members(&ex->local->state) == 0 &&
+	    ex->local->state.settings.add_checksums != ADD_CHECKSUMS_OFF)
+		finish->checksums = checksums_begin(ex);
 	/* A renewal for a rewind may have been committed after the order. */
 	finish->incarnation = ex->order.reclone != 0 ? ex->order.reclone :
 	    finish->files.self_incarnation;

@@ -12,6 +12,7 @@
 
 #include "core/handover_steps.h"
 #include "core/mutant.h"
+#include "core/window_rule.h"
 #include "execute/work_handover.h"
 #include "execute_rejoin.h"
 #include "handover_internal.h"
@@ -187,6 +188,7 @@ moved(struct work *work)
 static bool
 move(struct execute *ex, enum task_kind kind, const char *name)
 {
+	struct window_record record;
 	struct give_work *work;
 
 	if (monotime_before(ex->local->now, ex->handover->retry_at) ||
@@ -195,6 +197,10 @@ move(struct execute *ex, enum task_kind kind, const char *name)
 	work->leads = ex->order.leads || ex->order.kind == ORDER_PRIMARY;
 	work->keeps_certificate =
 	    server_ca_was_asked_for(&ex->local->state.settings);
+	window_read_record(&ex->local->state, &record);
+	work->drops_checksums = !work->leads &&
+	    record.checksums.primary_lacks &&
+	    ex->local->state.settings.add_checksums != ADD_CHECKSUMS_OFF;
 	work->work.outlasts_order = true;
 	adopt_fill_servers(ex, &work->servers);
 	execute_work(&work->work, name, moved);

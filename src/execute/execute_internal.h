@@ -98,6 +98,11 @@ struct execute {
 	struct history_cache history;
 	/* the verdict on this node's late commits; see execute_late.c */
 	struct report_site late;
+	struct {
+		struct checksum_progress progress;
+		monotime_t since;
+		char error[TEXT_MAX_LEN + 1];	/* of the job's last attempt */
+	} checksums;
 	/* false forces a reread of the markers */
 	bool markers_known;
 	/* The coordinator's order waits for a step of a major upgrade. */
@@ -133,6 +138,12 @@ void	execute_checkpoint(struct execute *ex);
 bool	execute_checkpoint_is_made(const struct execute *ex);
 /* Returns true if a checkpoint has completed since the epoch was opened. */
 bool	execute_is_checkpointed(const struct execute *ex);
+
+/* ---- execute_checksums.c ---- */
+/* Returns the progress for a task that adds them.  A new order stops that task. */
+struct checksum_progress *checksums_begin(struct execute *ex);
+void	checksums_step(struct execute *ex, const char *why);
+void	checksums_fill_report(const struct execute *ex, struct report *report);
 
 /* ---- execute_history.c ---- */
 /*

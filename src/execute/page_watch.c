@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/corruption.h"
+#include "core/shorten.h"
 #include "core/texts.h"
 #include "execute/member_address.h"
 #include "lib/clock.h"
@@ -18,6 +19,7 @@
 #define SLICE_MS	 200
 #define QUERY_MS	 1000
 #define COMPARE_AGAIN_MS 20000
+#define OVERWRITTEN_MS	 86400000
 
 /*
  * Unlike the number of failures, their time is of use after a reset too.  Before
@@ -92,6 +94,21 @@ round_run(void *arg, char *errmsg)
 }
 
 static void
+note_overwritten(struct page_watch *watch)
+{
+	shorten_copy(watch->overwritten, sizeof(watch->overwritten),
+	    watch->record.overwritten);
+	text_clean(watch->overwritten);
+	watch->record.overwritten[0] = '\0';
+	watch->overwritten_until = monotime_add_ms(watch->server->local->now,
+	    OVERWRITTEN_MS);
+	server_note_cut_short(watch->server,
+	    PATH_FORMAT("has written to a corrupt page, so all nodes may have "
+			"lost rows of %s",
+		watch->overwritten));
+}
+
+static void
 round_done(void *arg, const char *error)
 {
 	const struct page_job *job = arg;
@@ -104,6 +121,8 @@ round_done(void *arg, const char *error)
 	    strcmp(watch->record.comparison.gap, watch->compared.gap) != 0)
 		log_info("pages", "%s", watch->record.comparison.gap);
 	page_record_report(&watch->record, &watch->found, &watch->compared);
+	if (watch->record.overwritten[0] != '\0')
+		note_overwritten(watch);
 	watch->is_beginning = watch->next.wanted != READ_NONE;
 	watch->round_ended = local_clock(watch->server->local);
 	if (before.is_reading)
@@ -149,6 +168,24 @@ add_peers(const struct server *server, struct page_job *job)
 }
 
 static void
+find_own_wal(const struct local *local, struct page_round *round)
+{
+	const struct state *state = &local->state;
+	lsn_t end = { UINT64_MAX };
+
+	for (uint32_t i = state->reign_count; i-- > 0;) {
+		if (!state->reigns[i].opened)
+			continue;
+		if (state->reigns[i].primary_id == local_self(local)) {
+			round->wrote_from = state->reigns[i].begin_lsn;
+			round->wrote_to = end;
+			return;
+		}
+		end = state->reigns[i].begin_lsn;
+	}
+}
+
+static void
 start_round(struct page_watch *watch)
 {
 	const struct local *local = watch->server->local;
@@ -160,6 +197,7 @@ start_round(struct page_watch *watch)
 
 	if (job.round.format.bytes != 0)
 		add_peers(watch->server, &job);
+	find_own_wal(local, &job.round);
 	job.round.rechecks |= monotime_diff_ms(local->now, watch->rechecked) >=
 	    RECHECK_MS;
 	job.round.is_scheduled = strcmp(local->state.settings.verify_schedule,
@@ -344,4 +382,15 @@ page_watch_fill_report(const struct page_watch *watch, struct report *report)
 	report->more.comparison = watch->compared;
 	report->more.comparison.has_refused_copy =
 	    watch->server->has_refused_copy;
+	if (monotime_before(watch->server->local->now,
+		watch->overwritten_until))
+		shorten_copy(report->more.comparison.overwritten,
+		    sizeof(report->more.comparison.overwritten),
+		    watch->overwritten);
+	if (watch->next.format.bytes == 0)
+		report->more.checksums.state = CHECKSUMS_UNKNOWN;
+	else
+		report->more.checksums.state =
+		    watch->next.format.has_checksums ? CHECKSUMS_ON :
+						       CHECKSUMS_OFF;
 }

@@ -157,7 +157,9 @@ check_judge_pages(const struct state *state, const char *node,
 		    "all pages are being read to find the corrupt ones");
 	else if (part->pages == PAGES_SOUND)
 		say(finding, CHECK_PASS, "", "no corrupt page is known%s; last "
-		    "complete read: %s%s%s", part->lacks_checksums ? ", but data "
+		    "complete read: %s%s%s", report->more.comparison.skips_encrypted ?
+		    ", but the databases with keys of pg_tde are not verified" :
+		    part->lacks_checksums ? ", but data "
 		    "checksums are off, so most damage is not noticed" : "", when,
 		    gap[0] != '\0' ? "; " : "", gap);
 	else if (corruption_in_backup(state, node, &text) != 0)

@@ -376,7 +376,10 @@ format_comparison(struct codec *codec, struct report_comparison *part)
 
 	codec_i64(codec, &part->list_us);
 	codec_string(codec, part->gap, sizeof(part->gap));
+	codec_bool(codec, &part->has_failed);
+	codec_bool(codec, &part->skips_encrypted);
 	codec_bool(codec, &part->is_disputed);
+	codec_string(codec, part->overwritten, sizeof(part->overwritten));
 	codec_bool(codec, &part->has_refused_copy);
 	count = codec_count(codec, &part->count, 1, MEMBERS_MAX);
 	for (uint32_t i = 0; i < count; i++) {
@@ -384,6 +387,20 @@ format_comparison(struct codec *codec, struct report_comparison *part)
 		codec_bool(codec, &part->peers[i].has_better);
 		codec_i64(codec, &part->peers[i].list_us);
 	}
+}
+
+static void
+format_checksums(struct codec *codec, struct report_checksums *part)
+{
+	codec_enum(codec, &part->state, CHECKSUMS_ON);
+	codec_string(codec, part->error, sizeof(part->error));
+}
+
+static void
+format_timelines(struct codec *codec, struct report_timelines *part)
+{
+	codec_u32(codec, &part->archived);
+	codec_bool(codec, &part->is_searching);
 }
 
 static void

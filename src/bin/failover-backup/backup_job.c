@@ -102,6 +102,38 @@ take_backup(struct catalog *catalog, struct pgbackrest_backup_options *how,
 	return 1;
 }
 
+/*
+ * pg_control comes from the primary, so a standby's pages must have the checksums
+ * that it announces.  An incremental backup verifies pages only as the last one did.
+ */
+static void
+choose_method(struct catalog *catalog, struct pgbackrest_backup_options *how)
+{
+	const struct backup_facts primary = backup_facts_read(how->primary);
+	const struct backup_facts standby = backup_facts_read(how->standby);
+	const struct backup *last;
+
+	if (primary.has_checksums.value && standby.has_checksums.present &&
+	    !standby.has_checksums.value)
+		how->standby = NULL;
+	if (catalog->count == 0)
+		return;
+	last = &catalog->backups[catalog->count - 1];
+	/*
+	 * File timestamps cannot be compared between nodes, so a backup from a
+	 * different node compares checksums.
+	 */
+	how->delta = last->damaged ||
+	    strcmp(last->node,
+		how->standby != NULL ? standby.node : primary.node) != 0;
+	/* An incremental backup would refer to the files that are lost. */
+	how->full = how->full ||
+	    manifest_check(&catalog->repo, last->label) > 0 ||
+	    (primary.has_checksums.present &&
+		primary.has_checksums.value !=
+		    manifest_has_checksums(&catalog->repo, last->label));
+}
+
 json_t *
 verb_backup(struct backup_run *run)
 {
@@ -112,22 +144,11 @@ verb_backup(struct backup_run *run)
 		NULL };
 	struct pgbackrest *repo = &catalog.repo;
 	static json_t *servers[2];
-	const struct backup *last;
 	bool is_full = false;
 	int result;
 
 	if (primary == NULL || catalog_open_own(run, &catalog) != 0)
 		return NULL;
-	/*
-	 * File timestamps cannot be compared between nodes, so a backup from a
-	 * different node compares checksums.
-	 */
-	last = catalog.count > 0 ? &catalog.backups[catalog.count - 1] : NULL;
-	how.delta = last != NULL &&
-	    (last->damaged || strcmp(last->node, source) != 0);
-	/* An incremental backup would refer to the files that are lost. */
-	if (last != NULL && !how.full && manifest_check(repo, last->label) > 0)
-		how.full = true;
 	how.primary = servers[0] = ask_server(&catalog, primary, VERB_PREPARE);
 	if (how.primary == NULL)
 		return NULL;
@@ -135,6 +156,7 @@ verb_backup(struct backup_run *run)
 	    (how.standby = servers[1] = ask_server(&catalog, source,
 		 VERB_FACTS)) == NULL)
 		return NULL;
+	choose_method(&catalog, &how);
 	ended = backup_facts_read(how.primary).ended;
 	if (ended[0] != '\0')
 		warnings_add(run, ended);

@@ -117,3 +117,14 @@ manifest_check(struct pgbackrest *repo, const char *label)
 	free(text);
 	return result;
 }
+
+bool
+manifest_has_checksums(struct pgbackrest *repo, const char *label)
+{
+	char *text = read_manifest(repo, label);
+	const bool result = text != NULL &&
+	    strstr(text, "\noption-checksum-page=true\n") != NULL;
+
+	free(text);
+	return result;
+}

@@ -12,5 +12,7 @@
  * incomplete and -1 if the repository cannot be listed.
  */
 int manifest_check(struct pgbackrest *repo, const char *label);
+/* Returns true if the backup has verified the checksums of its pages. */
+bool manifest_has_checksums(struct pgbackrest *repo, const char *label);
 
 #endif

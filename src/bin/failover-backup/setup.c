@@ -36,16 +36,21 @@
  * agent's own sessions.
  */
 static json_t *
-server_json(struct backup_run *run)
+server_json(struct backup_run *run, struct optional_flag *has_checksums)
 {
 	PGconn *conn = postgres_connect(&run->pg, SESSION_MAINTENANCE,
 	    run->errmsg);
+	char text[8];
 	json_t *server;
 
-	if (conn == NULL) {
+	if (sql_value(conn, "SHOW data_checksums", NULL, text, sizeof(text),
+		run->errmsg) != 0) {
+		PQfinish(conn);
 		run_prefix_error(run, run->conf.node);
 		return NULL;
 	}
+	*has_checksums = (struct optional_flag){ true,
+		strcmp(text, "on") == 0 };
 	server = backup_server_json(&(struct backup_server){
 	    .path = run->pg.data_dir,
 	    .socket_path = PQhost(conn),
@@ -75,7 +80,8 @@ verb_facts(struct backup_run *run)
 		return NULL;
 	if (pgbackrest_version(run, version) != 0 ||
 	    (run->request.needs_server &&
-		(facts.server = server_json(run)) == NULL))
+		(facts.server = server_json(run, &facts.has_checksums)) ==
+		    NULL))
 		return NULL;
 	data = backup_facts_json(&facts);
 	json_decref(facts.server);

@@ -129,7 +129,19 @@ struct comparison {
 	struct entry *entry;
 	int here_fd, like_fd; /* -1 if there is no such file */
 	uint64_t end;	      /* the file is compared up to this offset */
+	bool ignores_checksums;
 };
+
+static size_t
+read_chunk(const struct comparison *file, int fd, char *bytes, size_t len)
+{
+	const size_t got = read_at(fd, bytes, len, file->end);
+
+	for (size_t at = 0; file->ignores_checksums && at + COPY_PAGE <= got;
+	     at += COPY_PAGE)
+		memset(bytes + at + PAGE_CHECKSUM_OFFSET, 0, sizeof(uint16_t));
+	return got;
+}
 
 /* Compares one chunk of the source, given its length and its pages' hashes. */
 static int
@@ -137,8 +149,8 @@ compare_chunk(struct comparison *file, size_t len, const char *hashes,
     char *errmsg)
 {
 	static char here[COPY_CHUNK], like[COPY_CHUNK];
-	const size_t here_len = read_at(file->here_fd, here, len, file->end);
-	const size_t like_len = read_at(file->like_fd, like, len, file->end);
+	const size_t here_len = read_chunk(file, file->here_fd, here, len);
+	const size_t like_len = read_chunk(file, file->like_fd, like, len);
 	int rc = 0;
 
 	for (size_t at = 0; at < len && rc == 0; at += COPY_PAGE) {
@@ -160,12 +172,16 @@ compare_chunk(struct comparison *file, size_t len, const char *hashes,
 static int
 compare_batch(struct copy *copy, struct comparison *file, char *errmsg)
 {
-	static const char sql[] =
+	const char *sql = PATH_FORMAT(
 	    "SELECT octet_length(b), (SELECT "
-	    "string_agg(sha256(substring(b FROM p FOR 8192)), '' ORDER BY p) "
+	    "string_agg(sha256(%s), '' ORDER BY p) "
 	    "FROM generate_series(1, octet_length(b), 8192) AS p) FROM (SELECT "
 	    "pg_read_binary_file($1::text, o, 1048576, true) AS b FROM "
-	    "generate_series($2::bigint, $3::bigint, 1048576) AS o) AS s";
+	    "generate_series($2::bigint, $3::bigint, 1048576) AS o) AS s",
+	    file->ignores_checksums ?
+		"overlay(substring(b FROM p FOR 8192) PLACING "
+		"decode('0000', 'hex') FROM 9)" :
+		"substring(b FROM p FOR 8192)");
 	struct entry *entry = file->entry;
 	const uint64_t end = file->end + (uint64_t)BATCH * COPY_CHUNK;
 	char first[32], last[32];
@@ -208,7 +224,9 @@ static int
 compare_large(struct copy *copy, struct entry *entry, char *errmsg)
 {
 	struct comparison file = { entry, open_in(copy->data_dir, entry),
-		open_in(copy->like, entry), 0 };
+		open_in(copy->like, entry), 0,
+		copy->drops_checksums && copy->format.bytes == COPY_PAGE &&
+		    tree_relation_suffix(entry->path) != NULL };
 	int rc = 0;
 
 	while (rc == 0 && file.end < entry->size &&
@@ -268,7 +286,7 @@ content_compare(struct copy *copy, char *errmsg)
 	struct entry *group[GROUP_FILES];
 	uint64_t total = 0;
 	size_t count = 0;
-	int rc = 0;
+	int rc = verify_read_formats(copy, errmsg);
 
 	for (size_t i = 0; i < copy->count; i++)
 		total += copy->entries[i].is_trusted ? 0 :

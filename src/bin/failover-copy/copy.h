@@ -70,10 +70,12 @@ struct copy {
 	const struct data_rule *rule;	/* tells the host's files, which stay as
 				 * they are; NULL = it has none */
 
-	/* These four belong to verify_pages.c. */
+	/* These belong to verify_pages.c. */
 	lsn_t shared_end;	/* The pages here have the source's history so far. */
 	bool accepts_corrupt, met_corrupt;
-	struct page_format format;
+	struct page_format format, own_format;	/* of the source, and here */
+	/* The copy keeps pages whatever their checksums, and so has none. */
+	bool drops_checksums;
 
 	/* wal_read_history() fills in these facts about the source. */
 	struct timeline_history history;
@@ -138,6 +140,8 @@ PGresult *fetch_ask(struct copy *copy, const char *function,
 	    const struct file_part *parts, size_t count, char *errmsg);
 
 /* ---- verify_pages.c ---- */
+/* Finds out what the pages look like on both nodes. */
+int	verify_read_formats(struct copy *copy, char *errmsg);
 /* Verifies the bytes of a fetched part, and replaces pages that were torn. */
 int	verify_fetched(struct copy *copy, const struct file_part *part,
 	    char *bytes, size_t len, char *errmsg);

@@ -223,6 +223,18 @@ compare(struct copy *copy, char *errmsg)
 	return room_check(copy, true, wal_room(copy, begun, now), errmsg);
 }
 
+static int
+fetch_control(struct copy *copy, char *errmsg)
+{
+	char directory[PATH_BUFFER_SIZE];
+
+	if (fetch_small_file(copy, CONTROL_FILE_PATH, errmsg) != 0)
+		return -1;
+	copy_output_path(copy, "", directory);
+	return copy->drops_checksums && copy->format.has_checksums ?
+	    control_file_store_checksums(directory, false, errmsg) : 0;
+}
+
 /* Repeats the backup until its WAL, from *from to *to, can be replayed. */
 static int
 take_backup(struct copy *copy, lsn_t *from, lsn_t *to, char *errmsg)
@@ -237,7 +249,7 @@ take_backup(struct copy *copy, lsn_t *from, lsn_t *to, char *errmsg)
 		STOP_POINT(copy->data_dir, "copy-backup-begun");
 		if (compare(copy, errmsg) != 0 ||
 		    fetch_differences(copy, errmsg) != 0 ||
-		    fetch_small_file(copy, "global/pg_control", errmsg) != 0 ||
+		    fetch_control(copy, errmsg) != 0 ||
 		    write_label(copy, from, to, errmsg) != 0 ||
 		    backup_check_end(copy, *from, *to, &hazard, errmsg) != 0)
 			return -1;

@@ -217,8 +217,6 @@ gather_settings(struct rewind *rewind, char *errmsg)
 		0;
 	facts->hints_logged = own->values.checksums ||
 	    own->values.wal_log_hints;
-	facts->same_checksums = own->values.checksums ==
-	    rewind->source.values.checksums;
 	facts->commit_timestamps_differ = own->values.commit_timestamps !=
 	    rewind->source.values.commit_timestamps;
 	facts->was_standby = own->is_standby ||
@@ -412,6 +410,8 @@ fill_stage(struct rewind *rewind, char *errmsg)
 	if (rc != 0)
 		return rc;
 	control_file_set_standby(&rewind->source, end, copy->history.timeline);
+	if (copy->drops_checksums)
+		control_file_set_checksums(&rewind->source, false);
 	if (copy_write_file(copy, CONTROL_FILE_PATH, rewind->source.bytes,
 		CONTROL_FILE_BYTES, errmsg) != 0)
 		return -1;

@@ -14,13 +14,19 @@
 #include "core/mutant.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
-#include "postgres/postgres.h"
+#include "postgres/control_file.h"
 
 #define REREADS	  4
 #define REREAD_MS 250
 
-static int
-read_format(struct copy *copy, char *errmsg)
+static const char *
+own_directory(const struct copy *copy)
+{
+	return copy->like != NULL ? copy->like : copy->data_dir;
+}
+
+int
+verify_read_formats(struct copy *copy, char *errmsg)
 {
 	PGresult *res = copy_ask(copy,
 	    "SELECT current_setting('block_size'),"
@@ -29,6 +35,8 @@ read_format(struct copy *copy, char *errmsg)
 	    " current_setting('data_checksums') = 'on', redo_lsn"
 	    " FROM pg_control_checkpoint()",
 	    0, NULL, false, errmsg);
+	struct control_file own;
+	char ignored[ERRMSG_MAX];
 	lsn_t redo = { 0 };
 
 	if (res == NULL)
@@ -43,13 +51,13 @@ read_format(struct copy *copy, char *errmsg)
 		PQgetvalue(res, 0, 2)[0] == 't'
 	};
 	PQclear(res);
+	copy->own_format = copy->format;
+	if (control_file_read(own_directory(copy), &own, ignored) == 0 &&
+	    control_file_parse(&own))
+		copy->own_format.has_checksums = own.values.checksums;
+	copy->drops_checksums = !copy->format.has_checksums ||
+	    !copy->own_format.has_checksums;
 	return 0;
-}
-
-static const char *
-own_directory(const struct copy *copy)
-{
-	return copy->like != NULL ? copy->like : copy->data_dir;
 }
 
 static bool
@@ -59,7 +67,7 @@ is_bad_here(const struct copy *copy, const char *file, uint32_t block)
 	char ignored[ERRMSG_MAX];
 
 	snprintf(scan.place.file, sizeof(scan.place.file), "%s", file);
-	return page_scan_file(own_directory(copy), &copy->format, &scan,
+	return page_scan_file(own_directory(copy), &copy->own_format, &scan,
 		   ignored) == PAGE_BAD &&
 	    scan.place.block == block;
 }
@@ -106,7 +114,7 @@ read_shared(const struct copy *copy, int fd, const struct entry *entry,
 	    page_lsn(page).value != 0 &&
 	    (page_lsn(page).value <= copy->shared_end.value ||
 		RULE_OFF("diverged-page-replaced")) &&
-	    page_is_sound(&copy->format, entry->path,
+	    page_is_sound(&copy->own_format, entry->path,
 		(uint32_t)(at / COPY_PAGE), page);
 }
 
@@ -161,13 +169,14 @@ verify_fetched(struct copy *copy, const struct file_part *part, char *bytes,
     size_t len, char *errmsg)
 {
 	struct entry *entry = part->entry;
+	char keys[PATH_BUFFER_SIZE];
 	int rc = 0, fd = -1;
 
 	if (copy->accepts_corrupt || RULE_OFF("fetched-verified") ||
-	    tree_relation_suffix(entry->path) == NULL)
+	    tree_relation_suffix(entry->path) == NULL ||
+	    (page_keys_file(entry->path, keys) != NULL &&
+		tree_find(copy, keys) != NULL))
 		return 0;
-	if (copy->format.bytes == 0)
-		rc = read_format(copy, errmsg);
 	if (lsn_is_known(copy->shared_end) &&
 	    page_is_in_main_fork(entry->path) && !RULE_OFF("newer-page-kept"))
 		fd = open(PATH_JOIN(own_directory(copy), entry->path),

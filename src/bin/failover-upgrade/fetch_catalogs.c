@@ -13,6 +13,7 @@
 
 #include "lib/directory.h"
 #include "lib/stop_point.h"
+#include "postgres/control_file.h"
 #include "postgres/postgres_conninfo.h"
 #include "postgres/probe_sql.h"
 #include "upgrade/upgrade_files.h"
@@ -302,6 +303,22 @@ receive_files(struct fetch_catalogs *fetch, PGconn *conn)
 	return result;
 }
 
+/* The standby's own tables may lack the data checksums that the primary has. */
+static int
+keep_checksums_off(const struct fetch_catalogs *fetch,
+    const struct postgres_control *fetched)
+{
+	struct upgrade_run *run = fetch->run;
+	struct postgres_control own;
+
+	if (postgres_read_control(&run->pg, &own, run->errmsg) != 0)
+		return -1;
+	return fetched->checksums && !own.checksums ?
+	    control_file_store_checksums(fetch->pair.new.data_dir, false,
+		run->errmsg) :
+	    0;
+}
+
 /* The primary already sends its files while the standby's own are linked. */
 static int
 build_cluster(struct fetch_catalogs *fetch, PGconn *conn)
@@ -322,7 +339,8 @@ build_cluster(struct fetch_catalogs *fetch, PGconn *conn)
 	if (control.system_identifier != run->marker.to.system_identifier)
 		return fail(run->errmsg,
 		    "the fetched catalogs belong to another database system");
-	if (postgres_set_standby(&fetch->pair.new, true, run->errmsg) != 0)
+	if (keep_checksums_off(fetch, &control) != 0 ||
+	    postgres_set_standby(&fetch->pair.new, true, run->errmsg) != 0)
 		return -1;
 	return cluster_sync(run, fetch->pair.new.data_dir);
 }

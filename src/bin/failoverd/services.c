@@ -116,6 +116,7 @@ act(struct agent_services *table)
 	disks_turn(&agent->server.disks);
 	sequence_watch_turn(&services->sequences, &agent->server);
 	page_watch_turn(&services->pages, &agent->coordinator.view);
+	timeline_watch_turn(&services->timelines);
 	if (!monotime_is_never(services->stop_at) &&
 	    !monotime_before(agent->local.now, services->stop_at))
 		services_end(services, 0);
@@ -138,6 +139,7 @@ fill_report(struct agent_services *table, struct report *report)
 	configuration_keeper_fill_report(&services->configuration, report);
 	drift_watch_fill_report(&services->drift, report);
 	page_watch_fill_report(&services->pages, report);
+	timeline_watch_fill_report(&services->timelines, report);
 	logical_watch_fill_report(&services->agent.server, report);
 	server_certificate_fill_report(&services->agent.server, report);
 	virtual_ip_fill_report(&services->virtual_ip, services->agent.local.now,
@@ -418,7 +420,7 @@ wire_control(struct services *services, struct control_parts *parts)
 	services->rules.keeper = &services->configuration;
 	services->subscriptions.server = &agent->server;
 	services->drift.keeper = &services->configuration;
-	services->pages.server = &agent->server;
+	services->pages.server = services->timelines.server = &agent->server;
 	services->pages.asker = &services->membership.asker;
 	services->checker = checker_new(&agent->server,
 	    &services->membership.asker, &services->calls);

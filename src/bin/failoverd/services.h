@@ -15,6 +15,7 @@
 #include "execute/rule_sharing.h"
 #include "execute/sequence_watch.h"
 #include "execute/subscription_watch.h"
+#include "execute/timeline_watch.h"
 #include "health/outage_keeper.h"
 #include "health/window_keeper.h"
 #include "host_world.h"
@@ -33,6 +34,7 @@ struct services {
 	struct drift_watch drift;
 	struct subscription_watch subscriptions;
 	struct page_watch pages;
+	struct timeline_watch timelines;
 	struct sequence_watch sequences;
 	struct outage_keeper outages;
 	struct event_log events;

@@ -18,6 +18,7 @@
 #include "core/shorten.h"
 #include "core/tags.h"
 #include "core/texts.h"
+#include "core/window_rule.h"
 #include "lib/window_messages.h"
 
 /* What is to be restarted. */
@@ -26,6 +27,7 @@ struct restart {
 	const struct member *only;	/* NULL: --rolling */
 	bool pending;			/* only where settings wait for it */
 	bool of_window;			/* a step of the maintenance window */
+	bool for_checksums;		/* such a step, also without a window */
 	uint32_t window_id;		/* its only node; 0 = all */
 	bool with_primary;
 	bool with_sync;			/* a standby that may acknowledge */
@@ -305,15 +307,18 @@ begin_restart(struct request *r, const struct restart *restart)
 	command.u.job = restart->job;
 	command.u.job.kind = JOB_RESTART;
 	command.u.job.step = JOB_STEP_NEXT;
+	if (restart->for_checksums && !restart->with_primary)
+		command.u.job.primary = RESTART_CHECKSUMS;
 	if (restart->job.left_count == 1)
 		snprintf(command.u.job.name, sizeof(command.u.job.name), "%s",
 		    state_name(restart->job.left[0], &r->local->state));
 	snprintf(command.u.job.text, sizeof(command.u.job.text),
 	    "choosing the first node to restart");
-	snprintf(command.why, sizeof(command.why), "restart of %s started by "
-	    "the %s", command.u.job.name[0] != '\0' ?
+	snprintf(command.why, sizeof(command.why), "restart of %s started %s",
+	    command.u.job.name[0] != '\0' ?
 	    command.u.job.name : "one node at a time",
-	    restart->of_window ? "maintenance window" : "operator");
+	    restart->for_checksums ? "for data checksums" : restart->of_window ?
+	    "by the maintenance window" : "by the operator");
 	if (!request_may_propose(r, &command))
 		return;
 	if (restart->with_primary && restart->job.primary == RESTART_HAND_OVER &&
@@ -340,7 +345,9 @@ control_restart(struct request *r)
 	const json_t *window = json_object_get(r->args, "window");
 	struct restart restart = { .request = r,
 		.pending = request_flag_arg(r, "pending"),
-		.of_window = window != NULL };
+		.of_window = window != NULL,
+		.for_checksums = window_order_read(window).kind ==
+		    WINDOW_CHECKSUMS };
 
 	if (!restart.pending)
 		restart.window_id = (uint32_t)window_order_read(window).member_id;

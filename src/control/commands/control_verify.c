@@ -62,6 +62,10 @@ await_result(struct request *r)
 		request_done(r, NULL, "%s has begun to read its pages", node);
 	else if (!part->is_reading && part->text[0] != '\0')
 		request_fail(r, NULL, "%s: %s", node, part->text);
+	else if (!part->is_reading && !is_step(r, "read") &&
+	    !is_step(r, "begin") && report.more.comparison.has_failed)
+		request_fail(r, "Run the command again when all nodes stream.",
+		    "%s: %s", node, report.more.comparison.gap);
 	else if (!part->is_reading)
 		request_done(r, NULL, "%s: %s", node, finding.text);
 	else if (watch->rounds.error[0] != '\0')

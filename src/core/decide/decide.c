@@ -525,8 +525,8 @@ wait_for_standbys(const struct facts *f, uint32_t winner,
 }
 
 /*
- * Newer than every one ever intended, and than what a node may have opened
- * that found a history file of elsewhere.
+ * Newer than every one ever intended, than what a node may have opened that found
+ * a history file of elsewhere, and than every one in the archive.
  */
 static uint32_t
 next_timeline(const struct facts *f)
@@ -548,9 +548,23 @@ next_timeline(const struct facts *f)
 			newest = report->timeline;
 		if (report->opened_timeline > newest)
 			newest = report->opened_timeline;
+		if (report->more.timelines.archived > newest &&
+		    !RULE_OFF("archived-timelines"))
+			newest = report->more.timelines.archived;
 	}
 	return newest >= state->least_timeline ? newest + 1 :
 	    state->least_timeline + sites_timeline_offset(state);
+}
+
+static bool
+wait_for_archive(const struct facts *f, uint32_t winner, struct trace *trace)
+{
+	if (!view_of(f->in->view, winner)->report.more.timelines.is_searching ||
+	    monotime_diff_ms(f->in->now, f->in->phase_since) > STANDBY_WAIT_MS)
+		return false;
+	trace_add(trace, "-> waiting briefly: %s looks for timelines in the "
+	    "archive", state_name(winner, f->state));
+	return true;
 }
 
 /* The best candidate lacks WAL that another sealed node has. */
@@ -693,7 +707,8 @@ row_promote(const struct facts *f, struct decision *d, struct trace *trace)
 	    decide_upgrade_delays_promotion(f, trace) ||
 	    decide_awaits_collations(f, &ruling.best, trace) ||
 	    wait_for_standbys(f, ruling.best.member_id, trace) ||
-	    wait_for_better(f, &ruling.best, trace))
+	    wait_for_better(f, &ruling.best, trace) ||
+	    wait_for_archive(f, ruling.best.member_id, trace))
 		return false;
 	if (kind == RULING_FETCH)
 		return want_fetch(f, d, &ruling, trace);

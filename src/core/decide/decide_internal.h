@@ -79,6 +79,11 @@ bool	decide_reclone_is_due(const struct facts *f, const struct member *member);
 /* Returns true if "failoverctl wait ready" would return on the member. */
 bool	window_is_back(const struct facts *f, const struct member *member);
 
+/* ---- checksum_rule.c ---- */
+/* Returns why the job that adds data checksums must end, or NULL. */
+const char *decide_why_checksums_stop(const struct facts *f,
+	    const struct job *job);
+
 /* ---- decide_restart.c ---- */
 /* Returns true if the data node serves or streams again after a restart. */
 bool	decide_is_back(const struct facts *f, const struct member *member);

@@ -98,6 +98,9 @@ next_node(const struct facts *f, struct decision *d, const struct job *job,
 	if (standby != NULL)
 		return go_on(f, d, job, JOB_STEP_LEAVE, standby->id,
 		    "", " is leaving the synchronous standbys for its restart");
+	if (job->primary == RESTART_CHECKSUMS && done != 0)
+		return decide_job_end(f, d, job, JOB_DONE, "%s now has data "
+		    "checksums", job->name);
 	if (primary_left && job->primary == RESTART_STUCK)
 		return decide_job_end(f, d, job, JOB_DONE, "%s has become the "
 		    "primary", job->name);
@@ -226,6 +229,9 @@ restart_leave(const struct facts *f, struct decision *d,
 		    state_name(job->member_id, f->state));
 	if (awaits_lowered_setting(f, job))
 		return false;
+	if (job->primary == RESTART_CHECKSUMS)
+		return go_on(f, d, job, JOB_STEP_DOWN, job->member_id, "",
+		    " is stopped while it gets data checksums");
 	return go_on(f, d, job, JOB_STEP_DOWN, job->member_id, "stopping ",
 	    " for its restart");
 }
@@ -244,7 +250,7 @@ restart_down(const struct facts *f, struct decision *d,
 	if (result == ORDER_DONE)
 		return go_on(f, d, job, JOB_STEP_BACK, job->member_id,
 		    "starting ", " again");
-	return decide_step_is_late(f, job,
+	return job->primary != RESTART_CHECKSUMS && decide_step_is_late(f, job,
 	    f->state->settings.promote_timeout_ms) &&
 	    give_up(f, d, job, "%s did not stop in time", name);
 }
@@ -493,9 +499,14 @@ decide_restart(const struct facts *f, struct decision *d,
     struct trace *trace)
 {
 	const struct job *job = f->restart;
+	const char *why;
 
 	if (job == NULL)
 		return false;
+	if (job->primary == RESTART_CHECKSUMS && job->step != JOB_STEP_BACK &&
+	    (why = decide_why_checksums_stop(f, job)) != NULL)
+		return decide_job_end(f, d, job, JOB_FAILED, "%s did not get "
+		    "data checksums: %s", job->name, why);
 	if (job->member_id != 0 &&
 	    state_member(f->state, job->member_id) == NULL)
 		return next_node(f, d, job, job->member_id);

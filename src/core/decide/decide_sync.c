@@ -149,16 +149,21 @@ belongs(const struct facts *f, const struct member *member, bool needed)
  * Somebody works on it, or it is about to be restarted: others acknowledge in
  * its place.  needed: there are too few others.  For a restart it stays then,
  * and commits wait for a moment.  What is required is not given up for work on
- * it either; what is preferred is, because nobody knows for how long.
+ * it either; what is preferred is, because nobody knows for how long.  Adding
+ * data checksums is such work.
  */
 static bool
 is_away(const struct facts *f, const struct member *member, bool needed)
 {
-	if (f->restart != NULL && f->restart->member_id == member->id &&
+	const bool restarts = f->restart != NULL &&
+	    f->restart->member_id == member->id &&
 	    (f->restart->step == JOB_STEP_LEAVE ||
-	    f->restart->step == JOB_STEP_DOWN) && !needed)
+	    f->restart->step == JOB_STEP_DOWN);
+
+	if (restarts && !needed)
 		return true;
 	return (member->maintenance_us != 0 ||
+	    (restarts && f->restart->primary == RESTART_CHECKSUMS) ||
 	    member->handover == HANDOVER_LEAVE) && (!needed ||
 	    durability_in_force(f->state) == DURABILITY_PREFERRED);
 }

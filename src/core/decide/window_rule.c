@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/checksum_rule.h"
 #include "core/mutant.h"
 #include "core/shorten.h"
 #include "core/texts.h"
@@ -230,6 +231,7 @@ go_on_with_round(struct window_round *r)
 
 		if (job->id >= r->record.first_job_id &&
 		    job->status == JOB_FAILED &&
+		    job->primary != RESTART_CHECKSUMS &&
 		    (job->kind == JOB_RESTART || job->kind == JOB_SWITCHOVER))
 			return stop(r, "%.*s", (int)strcspn(job->text, "\n"),
 			    job->text);
@@ -241,6 +243,59 @@ go_on_with_round(struct window_round *r)
 		if (!steps[i].is_skipped)
 			return begin_step(r, steps[i]);
 	return false;
+}
+
+/* Only the coordinator gets reports, but a node that is handed back must know. */
+static bool
+note_primary_checksums(struct window_round *r)
+{
+	const uint8_t state = r->f.primary != NULL ?
+	    r->f.primary->report.more.checksums.state :
+	    CHECKSUMS_UNKNOWN;
+	const bool lacks = state == CHECKSUMS_OFF;
+
+	if (state <= CHECKSUMS_UNKNOWN || r->f.phase != REIGN_OPEN ||
+	    r->record.checksums.primary_lacks == lacks)
+		return false;
+	r->record.checksums.primary_lacks = lacks;
+	r->record.checksums.announced_s = 0;
+	return store(r, "%s", "");
+}
+
+static bool
+add_checksums(struct window_round *r, bool is_open)
+{
+	const struct decide_input *in = r->f.in;
+	const struct window_step step = { .kind = WINDOW_CHECKSUMS,
+		.member_id = checksum_next_node(in) };
+	int64_t *announced_s = &r->record.checksums.announced_s;
+	char text[TEXT_MAX_LEN + 1];
+
+	if (in->state->level < LEVEL_RECOVERY)
+		return false;
+	if (note_primary_checksums(r))
+		return true;
+	if (step.member_id == 0)
+		return false;
+	if (checksum_time_of(in->state, step.member_id) ==
+		CHECKSUMS_ON_SCHEDULE &&
+	    *announced_s == 0) {
+		*announced_s = r->now_s;
+		return store(r,
+		    "%s has no data checksums; at verify_schedule, a day from "
+		    "now or later, it will switch over to get them",
+		    r->f.reign->name);
+	}
+	if (!checksum_is_due(in, &r->record,
+		is_open && r->record.stopped[0] == '\0' &&
+		    r->now_s + WINDOW_MARGIN_S <= r->facts->times.closes_s,
+		step.member_id) ||
+	    window_holds(in, step, text))
+		return false;
+	checksum_note_step(in, &r->record, step.member_id);
+	r->move->step = step;
+	r->move->has_step = true;
+	return store(r, "going to %s", window_step_text(in, step, text));
 }
 
 void
@@ -279,6 +334,6 @@ window_decide(const struct decide_input *input,
 	}
 	if (urgent.member_id != 0)
 		(void)begin_step(&r, urgent);
-	else if (is_open)
-		(void)go_on_with_round(&r);
+	else if (!is_open || (!go_on_with_round(&r) && move->held[0] == '\0'))
+		(void)add_checksums(&r, is_open);
 }

@@ -131,12 +131,20 @@ window_step_text(const struct decide_input *input, struct window_step step,
 		[WINDOW_RESTART] = "restart PostgreSQL on ",
 		[WINDOW_SETTINGS] =
 		    "apply pending settings by a rolling restart",
-		[WINDOW_DRILL] = "switch over, as a drill, from "
+		[WINDOW_DRILL] = "switch over, as a drill, from ",
+		[WINDOW_CHECKSUMS] = "add data checksums to "
 	};
 	/* The timer that reboots a host never asks with --now. */
 	const bool is_turn = step.kind == WINDOW_TURN && !step.is_now;
 	const uint32_t id = step.member_id;
 
+	if (step.kind == WINDOW_CHECKSUMS &&
+	    id == state_reign(input->state)->primary_id) {
+		shorten_format(text, TEXT_MAX_LEN + 1,
+		    "switch over from %s, so that it can get data checksums",
+		    state_name(id, input->state));
+		return text;
+	}
 	shorten_format(text, TEXT_MAX_LEN + 1, "%s%s%s",
 	    is_turn && window_report(input->view, id)->needs_reboot ?
 		"reboot " :

@@ -57,6 +57,12 @@ promised_more(F *f)
 	return f->promise > f->order.epoch && !RULE_OFF("promise-obeyed");
 }
 
+static bool
+lacks_checksums(F *f)
+{
+	return f->order.adds_checksums && !f->done;
+}
+
 static bool given_up_runs(F *f) { return f->guarded && f->given_up; }
 static bool given_up(F *f) { return f->given_up; }
 
@@ -515,6 +521,8 @@ static const struct {
 	ROW(ORDER_RESTART, promised_more, STEP_WAIT,
 	    "this node has sealed a later epoch for a failover"),
 	ROW(ORDER_RESTART, guarded, STEP_STOP, "PostgreSQL is being restarted"),
+	ROW(ORDER_RESTART, failed, STEP_FAIL, ""),
+	ROW(ORDER_RESTART, lacks_checksums, STEP_ADD_CHECKSUMS, ""),
 	ROW(ORDER_RESTART, always, STEP_DONE, ""),
 
 	ROW(ORDER_CLONE, failed, STEP_FAIL, ""),

@@ -70,6 +70,7 @@ order_open(const struct state *state, const struct member *member,
 	} else if ((job = restart_in(state, JOB_STEP_DOWN, member->id)) !=
 	    NULL) {
 		order->kind = ORDER_RESTART;
+		order->adds_checksums = job->primary == RESTART_CHECKSUMS;
 		order->index = job->step_index;
 		order->job_id = job->id;
 		return;

@@ -71,7 +71,8 @@ static bool
 gives_way(const struct state *state, const struct job *other,
     const struct job *job)
 {
-	if (other->status != JOB_RUNNING || other->step == JOB_STEP_AT)
+	if (other->status != JOB_RUNNING || other->step == JOB_STEP_AT ||
+	    other->primary == RESTART_CHECKSUMS)
 		return true;
 	if (job->kind == JOB_CLONE && other->kind == JOB_CLONE)
 		return strcmp(job->name, other->name) != 0;
@@ -186,6 +187,10 @@ state_apply_job_start(struct state *state, const struct command *command,
 		    command->u.job.name[0] != '\0' ? ": " : "", hindrance);
 	for (i = 0; i < state->job_count; i++) {
 		other = &state->jobs[i];
+		if (other->status == JOB_RUNNING &&
+		    other->primary == RESTART_CHECKSUMS)
+			end_job(other, JOB_FAILED, index,
+			    "adding data checksums has given way to another job");
 		if (other->status != JOB_RUNNING || !job_switches(other) ||
 		    other->step == JOB_STEP_AT)
 			continue;

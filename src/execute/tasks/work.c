@@ -127,6 +127,24 @@ kill_stray(const struct postgres *pg, const struct stray_work *stray,
 	return 0;
 }
 
+/* Checksums must not make files look sound that somebody else has changed. */
+static int
+add_checksums(const struct postgres *pg, const struct checksum_work *work,
+    char *errmsg)
+{
+	struct file_verdict found;
+
+	if (postgres_check_stopped(pg, errmsg) != 0)
+		return -1;
+	if (!file_record_examine(pg, FILES_EXAMINE, &found))
+		return fail(errmsg, "another server has started meanwhile");
+	if (found.is_unreadable || found.doubt.kind != DOUBT_NONE)
+		return fail(errmsg, "%s", found.reason);
+	return file_record_forget(pg->state_dir, errmsg) != 0 ?
+	    -1 :
+	    checksums_add(pg->data_dir, work->progress, errmsg);
+}
+
 int
 work_run(struct task *task)
 {
@@ -206,6 +224,8 @@ work_run(struct task *task)
 		return kill_stray(pg, work, errmsg);
 	case TASK_ACCEPT_FILES:
 		return file_record_accept(pg->state_dir, errmsg);
+	case TASK_ADD_CHECKSUMS:
+		return add_checksums(pg, work, errmsg);
 	default:
 		return fail(errmsg, "unexpected kind of worker task: %d",
 		    (int)task->kind);

@@ -398,6 +398,18 @@ check_new_copy(const struct postgres *pg, struct finish_work *finish,
 	return 0;
 }
 
+/* The copy is of use without them, and a job tries again later. */
+static void
+add_checksums(const struct postgres *pg, struct checksum_progress *progress)
+{
+	char errmsg[ERRMSG_MAX];
+
+	if (file_record_forget(pg->state_dir, errmsg) != 0 ||
+	    checksums_add(pg->data_dir, progress, errmsg) != 0)
+		log_warning("clone", "could not add data checksums: %s",
+		    errmsg);
+}
+
 int
 work_finish_copy(const struct postgres *pg, struct finish_work *finish,
     char *errmsg)
@@ -417,6 +429,8 @@ work_finish_copy(const struct postgres *pg, struct finish_work *finish,
 		check_new_copy(pg, finish, &control, errmsg) != 0) ||
 	    configure(pg, finish, errmsg) != 0)
 		return -1;
+	if (finish->checksums != NULL && !control.checksums)
+		add_checksums(pg, finish->checksums);
 	STOP_POINT(pg->state_dir, "copy-configured");
 	/* The clone marker stays until the node is a full member. */
 	if (finish->cloned) {

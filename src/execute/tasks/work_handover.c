@@ -16,6 +16,7 @@
 #include "lib/file.h"
 #include "lib/harmless.h"
 #include "lib/log.h"
+#include "postgres/control_file.h"
 #include "postgres/postgres_agent_access.h"
 #include "postgres/postgres_alone.h"
 #include "postgres/postgres_plain.h"
@@ -208,6 +209,24 @@ may_start(const struct postgres *pg, const struct give_work *give)
 	return give->leads || postgres_is_standby_configured(pg);
 }
 
+/*
+ * pg_rewind takes pg_control from its source.  A former primary without checksums
+ * would be unreadable after a rewind from this node.
+ */
+static int
+drop_checksums(const struct postgres *pg, char *errmsg)
+{
+	struct postgres_control control;
+
+	if (postgres_read_control(pg, &control, errmsg) != 0)
+		return -1;
+	if (!control.checksums)
+		return 0;
+	log_warning("act",
+	    "turning data checksums off, because the primary has none");
+	return control_file_store_checksums(pg->data_dir, false, errmsg);
+}
+
 int
 work_give_back(const struct postgres *pg, const struct give_work *give,
     char *errmsg)
@@ -233,6 +252,7 @@ work_give_back(const struct postgres *pg, const struct give_work *give,
 	 */
 	if (ours &&
 	    (postgres_stop_alone(pg, POSTGRES_ALONE_MS, errmsg) != 0 ||
+		(give->drops_checksums && drop_checksums(pg, errmsg) != 0) ||
 		give_files(pg, give, errmsg) != 0))
 		return -1;
 	if (manager_lock_out(pg->data_dir, pg->state_dir, false, errmsg) != 0 ||

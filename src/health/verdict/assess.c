@@ -47,6 +47,7 @@ judge(struct assessment *s)
 	status_warn_of_differences(s);
 	status_warn_of_identities(s);
 	window_warn(s);
+	checksums_warn(s);
 	if (unsent != NULL)
 		status_warn(s, FINDING_alarm_unsent,
 		    "an alarm could not be sent: %s", unsent);

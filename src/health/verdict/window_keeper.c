@@ -124,7 +124,7 @@ window_step_args(const struct state *state, struct window_step step)
 	return json_pack("{s:s*,s:b,s:b,s:b,s:b,s:o}", "node",
 	    names_node ? state_name(step.member_id, state) : NULL, "on", true,
 	    "pending", step.kind == WINDOW_SETTINGS, "switchover",
-	    step.kind == WINDOW_DRILL, "wait", step.kind == WINDOW_TURN,
+	    step.kind >= WINDOW_DRILL, "wait", step.kind == WINDOW_TURN,
 	    "window",
 	    MESSAGE_JSON_OF(window_order, .kind = step.kind,
 		.member_id = step.member_id, .is_now = step.is_now));
@@ -234,14 +234,14 @@ awaits_copies_in_vain(struct window_keeper *keeper, const struct assessment *s)
 }
 
 static bool
-is_healthy(struct window_keeper *keeper)
+is_healthy(struct window_keeper *keeper, uint8_t kind)
 {
 	struct assessment s;
 	const bool is_well = assess_cluster(keeper->parts, &s) &&
 	    (s.health == HEALTH_HEALTHY || awaits_copies_in_vain(keeper, &s));
 
 	assessment_free(&s);
-	if (!is_well)
+	if (!is_well && kind != WINDOW_CHECKSUMS)
 		shorten_copy(keeper->held, sizeof(keeper->held),
 		    "the cluster is not healthy");
 	return is_well;
@@ -265,7 +265,7 @@ lead(struct window_keeper *keeper)
 	if (!move.has_step)
 		keeper->step_due_since = input.now;
 	if (move.command.type == CMD_NONE ||
-	    (move.has_step && !is_healthy(keeper)))
+	    (move.has_step && !is_healthy(keeper, move.step.kind)))
 		return;
 	keeper->is_busy = true;
 	if (move.has_step &&

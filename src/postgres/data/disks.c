@@ -144,12 +144,22 @@ run(void *job, char *errmsg)
 
 /* This writes, so a disk that hangs here must not hold up the next look. */
 static int
-stamp(void *pg, char *errmsg)
+stamp(void *job, char *errmsg)
 {
-	return file_record_stamp(pg, errmsg);
+	return file_record_stamp(&((struct disks_run *)job)->pg, errmsg);
 }
 
 /* ---- in the loop ---- */
+
+static void
+stamp_done(void *job, const char *error)
+{
+	const struct disks_run *r = job;
+
+	if (error != NULL && r->disks->stamps.error_is_new)
+		log_warning("look", "could not record the state of PostgreSQL's "
+		    "files: %s", error);
+}
 
 static void
 set_level(struct disks *disks, unsigned kind, enum space_level level)
@@ -228,7 +238,7 @@ begin(struct disks *disks)
 		disks->asked = disks->local->now;
 	if (disks->files.running)
 		(void)background_try(disks->local->loop, &disks->stamps,
-		    WORKERS_INSPECT, stamp, NULL, &r.pg, sizeof(r.pg));
+		    WORKERS_INSPECT, stamp, stamp_done, &r, sizeof(r));
 }
 
 void

@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "core/mutant.h"
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "file_survey.h"
@@ -215,29 +216,59 @@ is_older(const struct stat *st, const json_t *stamp, int64_t since_ns,
 		changed_ns <= until_ns);
 }
 
-/* A clock that is set back, or a chown, must not look like an older disk later. */
+/* Replay makes a tablespace's directory anew, with only the files that it writes. */
+static bool
+may_be_remade(const struct postgres *pg, const char *name, int64_t stamp_ns)
+{
+	struct walk walk;
+	struct stat st;
+
+	if (!text_starts(name, "pg_tblspc/") ||
+	    written_ns(pg, name) <= stamp_ns)
+		return false;
+	walk = directory_walk(PATH_JOIN(pg->data_dir, name),
+	    MATCH_NUMBER "/" MATCH_NUMBER "*", NULL);
+	walk.order = WALK_AS_FOUND;
+	while (walk_next(&walk))
+		walk.result = stat(walk.path, &st) == 0 &&
+		    timespec_ns(st.st_mtim) < stamp_ns;
+	return walk.result == 0;
+}
+
+/*
+ * A clock that is set back, or a chown, must not look like an older disk later.  A
+ * directory that may have been replaced under the server has the pages compared.
+ */
 static bool
 needs_stamps(const struct postgres *pg, const json_t *record, json_t *list)
 {
+	bool is_needed = json_number_of(record, "control") !=
+		written_ns(pg, CONTROL_FILE_PATH) ||
+	    json_object_get(record, "digest") != NULL;
 	const char *name;
 	json_t *unused;
 	struct stat st;
 
-	if (json_number_of(record, "control") !=
-		written_ns(pg, CONTROL_FILE_PATH) ||
-	    json_object_get(record, "digest") != NULL)
-		return true;
 	json_object_foreach(list, name, unused) {
 		const json_t *stamp = json_object_get(json_object_get(record,
 							  "stamps"),
 		    name);
+		const int64_t stamp_ns = json_number_of(stamp, "at");
 
-		if (stamp == NULL ||
-		    (stat(PATH_JOIN(pg->data_dir, name), &st) == 0 &&
-			is_older(&st, stamp, 0, INT64_MAX)))
-			return true;
+		is_needed |= stamp == NULL;
+		if (stamp_ns == 0 ||
+		    stat(PATH_JOIN(pg->data_dir, name), &st) != 0)
+			continue;
+		is_needed |= is_older(&st, stamp, 0, INT64_MAX) ||
+		    (text_starts(name, "pg_tblspc/") &&
+			timespec_ns(st.st_mtim) != stamp_ns);
+		if ((timespec_ns(st.st_mtim) < stamp_ns ||
+			(may_be_remade(pg, name, stamp_ns) &&
+			    tablespace_disks_is_needed(pg, name))) &&
+		    !RULE_OFF("replaced-is-compared"))
+			note_unproved(pg->state_dir);
 	}
-	return false;
+	return is_needed;
 }
 
 /* "ahead" is by how much the clock of a file server is.  Returns NULL on failure. */

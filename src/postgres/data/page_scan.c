@@ -1,6 +1,6 @@
 /*
  * page_scan.c - verifies pages; see PostgreSQL's storage/checksum_impl.h and
- * PageIsVerified().  Never writes to a relation.
+ * PageIsVerified().  Never writes to a file.
  */
 #include "postgres/page_scan.h"
 
@@ -16,6 +16,8 @@
 #define LANE_PRIME  16777619U
 #define VALID_FLAGS 7U /* PD_VALID_FLAG_BITS */
 #define CHUNK_BYTES (8 * PAGE_BYTES_MAX)
+/* This is FirstNormalObjectId of access/transam.h. */
+#define FIRST_USER_FILE 16384
 
 /* The rest of the header follows, up to the line pointers at ITEMS_OFFSET. */
 struct page_header {
@@ -104,26 +106,91 @@ page_lsn(const void *page)
 	return (lsn_t){ (uint64_t)header.lsn_high << 32 | header.lsn_low };
 }
 
+static bool
+is_map(const char *file)
+{
+	return strncmp(fork_of(file), "_fsm", 4) == 0 ||
+	    strncmp(fork_of(file), "_vm", 3) == 0;
+}
+
+static bool
+is_valid(const struct page_format *format, const struct page_header *header)
+{
+	return header->lower <= header->upper &&
+	    header->upper <= header->special &&
+	    header->special <= format->bytes && header->flags <= VALID_FLAGS;
+}
+
+/* The checksum covers the block's number within the whole fork. */
+static uint16_t
+checksum_in_file(const struct page_format *format, const char *file,
+    uint32_t block, const void *page)
+{
+	const char *dot = strrchr(file, '.');
+
+	if (dot != NULL)
+		block += (uint32_t)strtoul(dot + 1, NULL, 10) *
+		    format->per_file;
+	return page_checksum(page, format->bytes, block);
+}
+
 bool
 page_is_sound(const struct page_format *format, const char *file,
     uint32_t block, const void *page)
 {
-	const char *dot = strrchr(file, '.');
 	struct page_header header;
 
-	if (strncmp(fork_of(file), "_fsm", 4) == 0 ||
-	    strncmp(fork_of(file), "_vm", 3) == 0)
+	if (is_map(file))
 		return true;
 	memcpy(&header, page, sizeof(header));
 	if (header.upper == 0)
 		return is_zero(page, format->bytes);
-	if (dot != NULL)
-		block += (uint32_t)strtoul(dot + 1, NULL, 10) *
-		    format->per_file;
-	return header.lower <= header.upper && header.upper <= header.special &&
-	    header.special <= format->bytes && header.flags <= VALID_FLAGS &&
+	return is_valid(format, &header) &&
 	    (!format->has_checksums ||
-		header.checksum == page_checksum(page, format->bytes, block));
+		header.checksum == checksum_in_file(format, file, block, page));
+}
+
+int
+page_set_checksum(const struct page_format *format, const char *file,
+    uint32_t block, void *page)
+{
+	struct page_header header;
+	uint16_t checksum;
+
+	memcpy(&header, page, sizeof(header));
+	if (header.upper == 0)
+		return 0;
+	if (!is_valid(format, &header))
+		return is_map(file) ? 0 : -1;
+	checksum = checksum_in_file(format, file, block, page);
+	memcpy((char *)page + offsetof(struct page_header, checksum), &checksum,
+	    sizeof(checksum));
+	return checksum != header.checksum;
+}
+
+/* See tde_smgr_should_encrypt() and PG_TDE_MAP_FILENAME in pg_tde. */
+const char *
+page_keys_file(const char *file, char name[PATH_BUFFER_SIZE])
+{
+	const char *relation = strrchr(file, '/');
+	const char *database = relation != NULL ?
+	    memrchr(file, '/', (size_t)(relation - file)) :
+	    NULL;
+
+	if (database == NULL ||
+	    strtoul(relation + 1, NULL, 10) < FIRST_USER_FILE)
+		return NULL;
+	return path_format(name, "pg_tde/%lu_keys",
+	    strtoul(database + 1, NULL, 10));
+}
+
+bool
+page_may_be_encrypted(const char *data_dir, const char *file)
+{
+	char name[PATH_BUFFER_SIZE];
+
+	return page_keys_file(file, name) != NULL &&
+	    entry_exists(data_dir, name);
 }
 
 /* ---- two versions of a page ---- */

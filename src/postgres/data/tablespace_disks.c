@@ -6,7 +6,6 @@
  */
 #include "postgres/tablespace_disks.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -28,20 +27,13 @@ load_marker(const struct postgres *pg)
 	    NULL);
 }
 
-/* A file system may reuse the inode at once.  Returns 0 if the time is unknown. */
+/* Returns one more than the number of the file system, or 0 if that is unknown. */
 static json_int_t
-creation_time_ns(const struct postgres *pg, const char *link)
+disk_number(const char *link)
 {
-	struct walk walk = directory_walk(link, MATCH_VERSION(pg->major), NULL);
-	json_int_t ns = 0;
-	struct statx st;
+	struct stat st;
 
-	while (walk_next(&walk))
-		if (statx(AT_FDCWD, walk.path, 0, STATX_BTIME, &st) == 0 &&
-		    (st.stx_mask & STATX_BTIME) != 0 && ns == 0)
-			ns = st.stx_btime.tv_sec * 1000000000 +
-			    st.stx_btime.tv_nsec;
-	return ns;
+	return stat(link, &st) == 0 ? (json_int_t)st.st_dev + 1 : 0;
 }
 
 static bool
@@ -74,18 +66,18 @@ describe(const struct postgres *pg, const char *link, bool listed,
 	const json_t *since_start = json_number_of(before, "start") == start ?
 	    before :
 	    NULL;
-	const json_int_t first_ns = json_number_of(since_start, "created_ns");
-	const json_int_t now_ns = listed ? creation_time_ns(pg, link) : 0;
+	const json_int_t first = json_number_of(since_start, "disk");
+	const json_int_t now = listed ? disk_number(link) : 0;
 	const bool had_files = json_is_true(json_object_get(since_start,
 	    "has_files"));
 	const bool is_replaced = json_is_true(json_object_get(before,
 				     "replaced")) ||
-	    (first_ns != 0 && now_ns != 0 && now_ns != first_ns &&
+	    (first != 0 && now != 0 && now != first &&
 		entry_exists(pg->data_dir, "standby.signal") &&
 		!RULE_OFF("tablespace-not-replaced"));
 
-	return json_pack("{s:I,s:I,s:b,s:b,s:b}", "start", start, "created_ns",
-	    first_ns != 0 ? first_ns : now_ns, "listed", listed, "has_files",
+	return json_pack("{s:I,s:I,s:b,s:b,s:b}", "start", start, "disk",
+	    first != 0 ? first : now, "listed", listed, "has_files",
 	    !listed && (had_files || has_permanent_files(pg, link)), "replaced",
 	    is_replaced);
 }
@@ -162,8 +154,8 @@ tablespace_disks_check(const struct postgres *pg, char *errmsg)
 			continue;
 		if (json_is_true(json_object_get(entry, "replaced")))
 			result = fail(errmsg,
-			    "tablespace directory \"%s\" was emptied or "
-			    "unmounted during replay, so its files are lost",
+			    "tablespace directory \"%s\" was moved to another "
+			    "disk during replay, so its files are incomplete",
 			    target);
 		else if (directory_count(walk.path, version) <= 0 &&
 		    is_needed(pg, entry) && !RULE_OFF("tablespace-mounted"))

@@ -543,16 +543,19 @@ page_compare_lists(struct page_record *record, const struct postgres *pg,
 
 	align_results(record, round);
 	results->gap[0] = '\0';
-	if (results->list_us == 0 && round->peer_count > 0)
+	results->has_failed = results->list_us == 0 && round->peer_count > 0;
+	if (results->has_failed)
 		shorten_format(results->gap, sizeof(results->gap),
 		    "not compared with any node: %s", record->unlisted);
 	for (uint32_t i = 0; i < round->peer_count && results->list_us != 0;
 	     i++) {
 		struct peer_session s = { pg, round, .peer = &round->peers[i] };
 
-		if (try_peer(&s, record, &results->peers[i]) != 0)
-			text_join(results->gap, sizeof(results->gap), "; ",
-			    "not compared with %s: %s", s.peer->name, s.errmsg);
+		if (try_peer(&s, record, &results->peers[i]) == 0)
+			continue;
+		results->has_failed |= !s.peer->is_delayed;
+		text_join(results->gap, sizeof(results->gap), "; ",
+		    "not compared with %s: %s", s.peer->name, s.errmsg);
 	}
 	text_clean(results->gap);
 }

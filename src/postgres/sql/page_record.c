@@ -20,8 +20,6 @@
 #include "postgres/postgres_agent_access.h"
 #include "postgres/tablespaces.h"
 
-#define RELATION MATCH_NUMBER "?(_fsm|_vm|_init)?(." MATCH_NUMBER ")"
-
 #define SEARCH_AGAIN_US 60000000
 
 /* ---- the listed pages ---- */
@@ -54,7 +52,7 @@ bad_if(int answer)
  */
 static enum page_result
 recheck_behind(const struct postgres *pg, const struct page_round *round,
-    const struct bad_page *page)
+    const struct bad_page *page, lsn_t *lsn)
 {
 	uint8_t bytes[PAGE_BYTES_MAX];
 	char ignored[ERRMSG_MAX];
@@ -62,8 +60,11 @@ recheck_behind(const struct postgres *pg, const struct page_round *round,
 	    bytes, ignored);
 	enum page_result in_catalog;
 
-	if ((len != -1 && page_lsn(bytes).value != page->found.value) ||
-	    page->verdict == PAGE_FILE_ENDED)
+	if (len != -1 && page_lsn(bytes).value != page->found.value) {
+		*lsn = page_lsn(bytes);
+		return PAGE_FILE_ENDED;
+	}
+	if (page->verdict == PAGE_FILE_ENDED)
 		return PAGE_FILE_ENDED;
 	in_catalog = bad_if(page_catalog_is_replicated(pg, page->place.file));
 	return in_catalog == PAGE_BAD ? page->verdict : in_catalog;
@@ -78,7 +79,7 @@ look_again(const struct postgres *pg, const struct page_round *round,
 	enum page_result result;
 
 	if (lsn_is_known(page->wanted))
-		return recheck_behind(pg, round, page);
+		return recheck_behind(pg, round, page, bad_lsn);
 	if (page->is_lost)
 		return bad_if(page_catalog_is_lost(pg, page->place.file));
 	result = page_scan_file(pg->data_dir, &round->format, &scan, ignored);
@@ -111,6 +112,15 @@ recheck(struct page_record *record, const struct postgres *pg,
 	lsn_t lsn = { 0 };
 	const enum page_result result = look_again(pg, round, page, &lsn);
 
+	/* The WAL has carried that version of the page to the standbys. */
+	if (result == PAGE_FILE_ENDED && is_corrupt &&
+	    lsn_is_known(page->wanted) && lsn.value > page->wanted.value &&
+	    lsn.value >= round->wrote_from.value &&
+	    lsn.value < round->wrote_to.value)
+		shorten_format(record->overwritten, sizeof(record->overwritten),
+		    "%s (file %s, block %u)",
+		    page->relation[0] != '\0' ? page->relation : "a relation",
+		    page->place.file, block);
 	/* The page has kept the rest of its file from being compared. */
 	if (result == PAGE_FILE_ENDED && is_corrupt)
 		forget_comparisons(record);
@@ -197,9 +207,10 @@ static int
 find_next_file(struct page_record *record, const struct postgres *pg,
     char *errmsg)
 {
-	const char *const patterns[] = { "base/" MATCH_NUMBER "/" RELATION,
-		"global/" RELATION,
-		PATH_FORMAT("%s/" MATCH_NUMBER "/" RELATION,
+	const char *const patterns[] = { "base/" MATCH_NUMBER
+					 "/" MATCH_RELATION,
+		"global/" MATCH_RELATION,
+		PATH_FORMAT("%s/" MATCH_NUMBER "/" MATCH_RELATION,
 		    MATCH_TABLESPACE_DATA(pg->major)) };
 	struct walk *walk = &record->walk;
 
@@ -209,6 +220,10 @@ find_next_file(struct page_record *record, const struct postgres *pg,
 
 			if (strcmp(file, record->next.file) <= 0)
 				continue;
+			if (page_may_be_encrypted(pg->data_dir, file)) {
+				record->comparison.skips_encrypted = true;
+				continue;
+			}
 			shorten_copy(record->next.file,
 			    sizeof(record->next.file), file);
 			record->next.block = 0;
@@ -338,7 +353,7 @@ begin_read(struct page_record *record, const struct postgres *pg,
 	if (record->wanted > record->reading)
 		record->reading = record->wanted;
 	record->wanted = READ_NONE;
-	record->overflowed = false;
+	record->overflowed = record->comparison.skips_encrypted = false;
 	record->next = (struct page_place){ 0 };
 	record->walk.result = 1;
 	(void)walk_next(&record->walk);
@@ -401,6 +416,7 @@ note_list(struct page_record *record, const struct postgres *pg)
 		return;
 	record->comparison.list_us = list_us;
 	record->comparison.gap[0] = '\0';
+	record->comparison.has_failed = false;
 	record->listed_at.value = 0;
 	forget_comparisons(record);
 }

@@ -27,6 +27,9 @@
 	    (major) < 19 ? 144 : 152)
 #define AT_FLOAT_FORMAT(major)                                                 \
 	PG_OFFSET(ControlFileData, floatFormat, (major) < 19 ? 208 : 216)
+#define AT_CHECKSUMS(major)                                                    \
+	PG_OFFSET(ControlFileData, data_checksum_version,                      \
+	    (major) < 19 ? 252 : 268)
 
 #define SHUT_DOWN_IN_RECOVERY PG_CONSTANT(DB_SHUTDOWNED_IN_RECOVERY, 2)
 #define IN_ARCHIVE_RECOVERY   PG_CONSTANT(DB_IN_ARCHIVE_RECOVERY, 5)
@@ -103,8 +106,7 @@ value_at(size_t number, unsigned major)
 		    PG_MEMBER(ControlFileData, xlog_seg_size,
 			major < 19 ? 228 : 240, 4) },
 		{ INTO(checksums), "Data page checksum version",
-		    PG_MEMBER(ControlFileData, data_checksum_version,
-			major < 19 ? 252 : 268, 4) },
+		    AT_CHECKSUMS(major), 4 },
 		{ 0 },
 	};
 
@@ -293,21 +295,61 @@ control_file_is_logical(const char *data_dir)
 		       4)) == PG_CONSTANT(WAL_LEVEL_LOGICAL, 2);
 }
 
+static void
+renew_crc(struct control_file *control)
+{
+	const size_t offset = crc_offset(major_of(control));
+	const uint32_t crc = crc32c_of(control->bytes, offset);
+
+	memcpy(control->bytes + offset, &crc, sizeof(crc));
+}
+
 void
 control_file_set_standby(struct control_file *control, lsn_t min_recovery,
     uint32_t timeline)
 {
 	const uint32_t state = SHUT_DOWN_IN_RECOVERY;
 	const unsigned major = major_of(control);
-	uint32_t crc;
 
 	memcpy(control->bytes + AT_STATE, &state, sizeof(state));
 	memcpy(control->bytes + AT_MIN_RECOVERY(major), &min_recovery.value,
 	    sizeof(min_recovery.value));
 	memcpy(control->bytes + AT_MIN_TIMELINE(major), &timeline,
 	    sizeof(timeline));
-	crc = crc32c_of(control->bytes, crc_offset(major));
-	memcpy(control->bytes + crc_offset(major), &crc, sizeof(crc));
+	renew_crc(control);
+}
+
+void
+control_file_set_checksums(struct control_file *control, bool is_on)
+{
+	const uint32_t version = is_on;
+
+	memcpy(control->bytes + AT_CHECKSUMS(major_of(control)), &version,
+	    sizeof(version));
+	renew_crc(control);
+}
+
+/* All values are in the first sector, so PostgreSQL too writes the file in place. */
+int
+control_file_store_checksums(const char *data_dir, bool is_on, char *errmsg)
+{
+	const char *path = PATH_JOIN(data_dir, CONTROL_FILE_PATH);
+	struct control_file control;
+	int fd, result = 0;
+
+	if (control_file_read(data_dir, &control, errmsg) != 0)
+		return -1;
+	if (!control_file_parse(&control))
+		return fail(errmsg, "file \"%s\" has an unknown format", path);
+	control_file_set_checksums(&control, is_on);
+	fd = open(path, O_WRONLY | O_CLOEXEC);
+	if (fd < 0 ||
+	    file_write_all(fd, control.bytes, sizeof(control.bytes)) != 0 ||
+	    fsync(fd) != 0)
+		result = file_fail(errmsg, "write file", path);
+	if (fd >= 0)
+		close(fd);
+	return result;
 }
 
 int
