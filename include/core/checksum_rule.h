@@ -24,6 +24,12 @@ enum checksum_time {
 	CHECKSUMS_WITH_CONSENT /* It would cost commits their standby. */
 };
 
+/* Returns the enum checksum_state that the member has last reported. */
+uint8_t checksum_state_of(const struct decide_input *input, uint32_t member_id);
+/* Returns true if every agent copes with nodes that differ in checksums. */
+bool checksum_agents_are_ready(const struct decide_input *input);
+/* Returns true if commits keep enough standbys while the member gets them. */
+bool checksum_can_spare(const struct state *state, uint32_t member_id);
 /* Returns the member that is next, or 0 if none is, or if that is not known. */
 uint32_t checksum_next_node(const struct decide_input *input);
 enum checksum_time checksum_time_of(const struct state *state,

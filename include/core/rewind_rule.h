@@ -37,6 +37,7 @@
  * - All other files, such as pg_xact, pg_multixact, pg_commit_ts, pg_logical
  *   and the relation maps.  They are always compared.
  * - The checksums of all pages.  The result has checksums only if both nodes do.
+ *   Losing them is a doubt, because a page that fails would then pass for sound.
  *
  * What stays must also survive a power failure (copy_sync.c).
  *
@@ -82,6 +83,8 @@ struct rewind_facts {
 	bool inconsistent;
 	/* The node has data checksums or wal_log_hints. */
 	bool hints_logged;
+	/* The node has checksums, and the source has none. */
+	bool loses_checksums;
 	/* Both nodes have had full_page_writes on since the checkpoint. */
 	bool full_page_writes;
 	/* The node has been a standby since the checkpoint. */

@@ -46,7 +46,8 @@ struct window_record {
 	/* The last turn whose work has failed. */
 	int64_t failed_member_id, failed_ticket;
 	struct {
-		int64_t primary_lacks; /* as far as was last known */
+		int64_t
+		    of_primary; /* enum checksum_state, once all agents tell */
 		int64_t announced_s;   /* when its switchover was announced */
 		int64_t step, begun_s; /* the last step */
 	} checksums;

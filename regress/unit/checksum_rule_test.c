@@ -4,6 +4,7 @@
 #include "core/checksum_rule.h"
 
 #include "cluster.h"
+#include "core/handover.h"
 #include "core/shorten.h"
 
 /* A Friday; verify_schedule is on Saturday at 02:00. */
@@ -55,14 +56,40 @@ step_at(int64_t time_s)
 	return move.has_step ? move.step.member_id : 0;
 }
 
+static int64_t
+of_primary(void)
+{
+	struct window_record record;
+
+	window_read_record(&w.state, &record);
+	return record.checksums.of_primary;
+}
+
+static void
+test_hand_back(void)
+{
+	struct hindrance hindrance;
+	struct command command;
+
+	begin(3, "2");
+	say_all();
+	ok(!handover_may_give(&w.input, member_of(2), false, &command,
+	       &hindrance) &&
+		strstr(hindrance.text, "pg_rewind") != NULL,
+	    "a standby that lacks the primary's checksums is not handed back");
+}
+
 static void
 test_order(void)
 {
 	begin(3, "123");
 	checksums(3)->state = CHECKSUMS_UNREPORTED;
 	is_int(step_at(0), 0, "nothing begins while an agent is old");
+	is_int(of_primary(), CHECKSUMS_UNREPORTED,
+	    "... and no clone gets them");
 	checksums(3)->state = CHECKSUMS_OFF;
 	is_int(step_at(0), 2, "a standby is first");
+	is_int(of_primary(), CHECKSUMS_OFF, "all nodes know of the primary");
 	is_int(step_at(60), 0, "a step that has not helped is not repeated");
 	is_int(step_at(HOUR), 2, "... for an hour");
 	shorten_copy(checksums(2)->error, sizeof(checksums(2)->error), "bad");
@@ -144,7 +171,13 @@ test_job(void)
 	ok(wanted() != CMD_JOB_END, "it may take hours");
 	report_of(3)->receiver_streaming = false;
 	say_all();
-	ok(ends_because("another node"), "but not if commits need it");
+	ok(ends_because("needs the node"), "but not if commits need it");
+
+	begin_job();
+	set_setting("sync_standbys", 2);
+	while (wanted() == CMD_SYNC_BEGIN && carry_out(CMD_SYNC_BEGIN))
+		sync_done();
+	ok(ends_because("needs the node"), "... also by a new setting");
 
 	begin_job();
 	report_of(2)->order_index = w.state.jobs[0].step_index;
@@ -168,5 +201,6 @@ main(void)
 	test_order();
 	test_times();
 	test_job();
+	test_hand_back();
 	return done_testing();
 }

@@ -63,6 +63,8 @@ test_obstacles(void)
 	is_obstacle(&f, "has not finished replaying");
 	f.hints_logged = false;
 	is_obstacle(&f, "wal_log_hints");
+	f.loses_checksums = true;
+	is_obstacle(&f, "only this node");
 	f.full_page_writes = false;
 	is_obstacle(&f, "full_page_writes");
 	f.unknown_record = true;

@@ -11,6 +11,7 @@
 
 #include "execute_archive.h"
 #include "core/mutant.h"
+#include "core/window_rule.h"
 #include "execute/member_address.h"
 #include "lib/log.h"
 #include "rejoin_internal.h"
@@ -291,6 +292,18 @@ finish_done(struct work *work)
 		execute_result(ex, ORDER_DONE, "%s", "");
 }
 
+/* Another manager, or an agent that does not report them, would mix both kinds. */
+static bool
+may_add_checksums(const struct state *state)
+{
+	struct window_record record;
+
+	window_read_record(state, &record);
+	return state->settings.add_checksums != ADD_CHECKSUMS_OFF &&
+	    state_watched_members(state) == 0 &&
+	    record.checksums.of_primary != CHECKSUMS_UNREPORTED;
+}
+
 void
 clone_finish(struct execute *ex, const char *name)
 {
@@ -312,9 +325,7 @@ clone_finish(struct execute *ex, const char *name)
 	finish->conf = ex->local->conf;
 	finish->cloned = ex->rejoin->clone.step == CLONE_FINISH;
 	ex->checksums.error[0] = '\0';
-	/* pg_rewind, which another manager may run, would mix the two kinds. */
-	if (finish->cloned && state_watched_members(&ex->local->state) == 0 &&
-	    ex->local->state.settings.add_checksums != ADD_CHECKSUMS_OFF)
+	if (finish->cloned && may_add_checksums(&ex->local->state))
 		finish->checksums = checksums_begin(ex);
 	/* A renewal for a rewind may have been committed after the order. */
 	finish->incarnation = ex->order.reclone != 0 ? ex->order.reclone :

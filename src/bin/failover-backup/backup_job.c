@@ -111,27 +111,28 @@ choose_method(struct catalog *catalog, struct pgbackrest_backup_options *how)
 {
 	const struct backup_facts primary = backup_facts_read(how->primary);
 	const struct backup_facts standby = backup_facts_read(how->standby);
-	const struct backup *last;
+	const struct backup *last = catalog->count > 0 ?
+	    &catalog->backups[catalog->count - 1] :
+	    NULL;
 
 	if (primary.has_checksums.value && standby.has_checksums.present &&
 	    !standby.has_checksums.value)
 		how->standby = NULL;
-	if (catalog->count == 0)
-		return;
-	last = &catalog->backups[catalog->count - 1];
-	/*
-	 * File timestamps cannot be compared between nodes, so a backup from a
-	 * different node compares checksums.
-	 */
-	how->delta = last->damaged ||
-	    strcmp(last->node,
-		how->standby != NULL ? standby.node : primary.node) != 0;
 	/* An incremental backup would refer to the files that are lost. */
 	how->full = how->full ||
-	    manifest_check(&catalog->repo, last->label) > 0 ||
-	    (primary.has_checksums.present &&
-		primary.has_checksums.value !=
-		    manifest_has_checksums(&catalog->repo, last->label));
+	    (last != NULL &&
+		(manifest_check(&catalog->repo, last->label) > 0 ||
+		    (primary.has_checksums.present &&
+			primary.has_checksums.value !=
+			    manifest_has_checksums(&catalog->repo,
+				last->label))));
+	/*
+	 * File timestamps cannot be compared between nodes, so a backup from a
+	 * different node compares checksums.  A full one may resume another node's.
+	 */
+	how->delta = how->full || last == NULL || last->damaged ||
+	    strcmp(last->node,
+		how->standby != NULL ? standby.node : primary.node) != 0;
 }
 
 json_t *

@@ -217,6 +217,8 @@ gather_settings(struct rewind *rewind, char *errmsg)
 		0;
 	facts->hints_logged = own->values.checksums ||
 	    own->values.wal_log_hints;
+	facts->loses_checksums = own->values.checksums &&
+	    !rewind->source.values.checksums;
 	facts->commit_timestamps_differ = own->values.commit_timestamps !=
 	    rewind->source.values.commit_timestamps;
 	facts->was_standby = own->is_standby ||

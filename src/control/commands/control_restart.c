@@ -12,13 +12,13 @@
 #include "../control_losses.h"
 #include "../warm_cache.h"
 #include "../control_pending.h"
+#include "core/checksum_rule.h"
 #include "core/copies.h"
 #include "core/node_commands.h"
 #include "core/pending.h"
 #include "core/shorten.h"
 #include "core/tags.h"
 #include "core/texts.h"
-#include "core/window_rule.h"
 #include "lib/window_messages.h"
 
 /* What is to be restarted. */
@@ -307,8 +307,11 @@ begin_restart(struct request *r, const struct restart *restart)
 	command.u.job = restart->job;
 	command.u.job.kind = JOB_RESTART;
 	command.u.job.step = JOB_STEP_NEXT;
-	if (restart->for_checksums && !restart->with_primary)
+	if (restart->for_checksums && !restart->with_primary) {
 		command.u.job.primary = RESTART_CHECKSUMS;
+		command.u.job.alone = !checksum_can_spare(&r->local->state,
+		    restart->window_id);
+	}
 	if (restart->job.left_count == 1)
 		snprintf(command.u.job.name, sizeof(command.u.job.name), "%s",
 		    state_name(restart->job.left[0], &r->local->state));

@@ -6,12 +6,31 @@
  */
 #include "core/checksum_rule.h"
 
+#include "core/durability.h"
 #include "core/mutant.h"
 #include "core/remedy.h"
 #include "core/schedule.h"
 #include "core/sites.h"
-#include "core/tags.h"
 #include "decide_internal.h"
+
+uint8_t
+checksum_state_of(const struct decide_input *input, uint32_t member_id)
+{
+	const struct hearing *hearing = view_of(input->view, member_id);
+
+	return hearing != NULL ? hearing->report.more.checksums.state :
+				 CHECKSUMS_UNREPORTED;
+}
+
+bool
+checksum_agents_are_ready(const struct decide_input *input)
+{
+	for (uint32_t i = 0; i < input->state->member_count; i++)
+		if (checksum_state_of(input, input->state->members[i].id) ==
+		    CHECKSUMS_UNREPORTED)
+			return false;
+	return true;
+}
 
 uint32_t
 checksum_next_node(const struct decide_input *input)
@@ -21,19 +40,16 @@ checksum_next_node(const struct decide_input *input)
 	uint32_t standby_id = 0;
 	bool primary_lacks = false, standby_lacks = false;
 
-	if (reign == NULL || state->settings.add_checksums == ADD_CHECKSUMS_OFF)
+	if (reign == NULL ||
+	    state->settings.add_checksums == ADD_CHECKSUMS_OFF ||
+	    !checksum_agents_are_ready(input))
 		return 0;
 	for (uint32_t i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
-		const struct hearing *hearing = view_of(input->view,
-		    member->id);
-		const struct report_checksums *part;
+		const struct report_checksums *part =
+		    &view_of(input->view, member->id)->report.more.checksums;
 
-		if (hearing == NULL)
-			return 0;
-		part = &hearing->report.more.checksums;
-		if (part->state == CHECKSUMS_UNREPORTED ||
-		    (member->has_data && part->state == CHECKSUMS_UNKNOWN))
+		if (member->has_data && part->state == CHECKSUMS_UNKNOWN)
 			return 0;
 		if (part->state != CHECKSUMS_OFF)
 			continue;
@@ -55,22 +71,29 @@ may_acknowledge(const struct state *state, const struct member *member)
 {
 	return member->has_data && member->phase == MEMBER_READY &&
 	    member->id != state_reign(state)->primary_id &&
-	    tag_may_acknowledge(member) && sites_prefer_to_list(state, member);
+	    decide_may_acknowledge(member) &&
+	    sites_prefer_to_list(state, member);
+}
+
+bool
+checksum_can_spare(const struct state *state, uint32_t member_id)
+{
+	/* The primary's successor will acknowledge no more. */
+	int64_t others = member_id == state_reign(state)->primary_id ? -1 : 0;
+
+	for (uint32_t i = 0; i < state->member_count; i++)
+		others += state->members[i].id != member_id &&
+		    may_acknowledge(state, &state->members[i]);
+	return others >= state->settings.sync_standbys ||
+	    RULE_OFF("checksums-spare-standby");
 }
 
 enum checksum_time
 checksum_time_of(const struct state *state, uint32_t member_id)
 {
 	const bool is_primary = member_id == state_reign(state)->primary_id;
-	/* The primary's successor will acknowledge no more. */
-	int64_t others = is_primary ? -1 : 0;
-	bool can_spare;
+	const bool can_spare = checksum_can_spare(state, member_id);
 
-	for (uint32_t i = 0; i < state->member_count; i++)
-		others += state->members[i].id != member_id &&
-		    may_acknowledge(state, &state->members[i]);
-	can_spare = others >= state->settings.sync_standbys ||
-	    RULE_OFF("checksums-spare-standby");
 	if (state->settings.add_checksums == ADD_CHECKSUMS_AT_ONCE ||
 	    (can_spare && !is_primary))
 		return CHECKSUMS_NOW;
@@ -152,14 +175,20 @@ is_needed(const struct facts *f, const struct job *job)
 		if (member->id == job->member_id ||
 		    !may_acknowledge(f->state, member))
 			continue;
-		if (decide_is_back(f, member))
+		/* A new coordinator has not heard of anybody yet. */
+		if (decide_is_back(f, member) ||
+		    (hearing == NULL &&
+			liveness_of(f->state, f->in->view, member->id,
+			    f->in->now) != LIVENESS_SILENT))
 			streaming++;
-		else if (hearing != NULL ||
-		    liveness_of(f->state, f->in->view, member->id,
-			f->in->now) == LIVENESS_SILENT)
+		else
 			away++;
 	}
-	return away > 0 && streaming < f->state->settings.sync_standbys;
+	if (durability_in_force(f->state) == DURABILITY_REQUIRED &&
+	    streaming < durability_fewest_standbys(f->state))
+		return true;
+	return (away > 0 || !job->alone) &&
+	    streaming < f->state->settings.sync_standbys;
 }
 
 const char *
@@ -176,7 +205,7 @@ decide_why_checksums_stop(const struct facts *f, const struct job *job)
 	if (f->scheduled != NULL && f->scheduled->at_us <= f->in->time_us)
 		return "a scheduled job is due";
 	if (is_needed(f, job) && !RULE_OFF("checksums-give-way"))
-		return "another node needs attention";
+		return "the cluster needs the node";
 	if (liveness_of(f->state, f->in->view, job->member_id, f->in->now) ==
 	    LIVENESS_SILENT)
 		return "its agent is not reporting";

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/checksum_rule.h"
 #include "core/liveness.h"
 #include "core/mutant.h"
 #include "core/primary_health.h"
@@ -270,6 +271,19 @@ managed_standby(const struct state *state, const struct member *but,
 	return found;
 }
 
+/* A standby gives up checksums that the primary lacks, if failoverd adds them. */
+static bool
+would_mix_checksums(const struct decide_input *in, const struct member *member)
+{
+	const uint8_t own = checksum_state_of(in, member->id);
+	const uint8_t primary = checksum_state_of(in,
+	    state_reign(in->state)->primary_id);
+
+	return (own == CHECKSUMS_OFF && primary == CHECKSUMS_ON) ||
+	    (own == CHECKSUMS_ON && primary == CHECKSUMS_OFF &&
+		in->state->settings.add_checksums == ADD_CHECKSUMS_OFF);
+}
+
 bool
 handover_may_give(const struct decide_input *in, const struct member *member,
     bool force, struct command *command, struct hindrance *h)
@@ -302,6 +316,14 @@ handover_may_give(const struct decide_input *in, const struct member *member,
 		    "the nodes' original configuration names %s as the "
 		    "primary, but the primary is now %s",
 		    first_primary(state), state_reign(state)->name);
+	if (!force && would_mix_checksums(in, member))
+		return hinder(h, false,
+		    "Run failoverctl config set add_checksums=at_once first, "
+		    "or add --force and never rewind one from the other.",
+		    "",
+		    "only one of %s and the primary has data checksums, so "
+		    "pg_rewind could leave a node unreadable",
+		    member->name);
 	if (!leads && state->settings.durability == DURABILITY_REQUIRED &&
 	    others < state->settings.sync_standbys)
 		return hinder(h, false,

@@ -245,19 +245,19 @@ go_on_with_round(struct window_round *r)
 	return false;
 }
 
-/* Only the coordinator gets reports, but a node that is handed back must know. */
+/* Only the coordinator gets reports, but a clone and a hand-back depend on this. */
 static bool
 note_primary_checksums(struct window_round *r)
 {
-	const uint8_t state = r->f.primary != NULL ?
-	    r->f.primary->report.more.checksums.state :
-	    CHECKSUMS_UNKNOWN;
-	const bool lacks = state == CHECKSUMS_OFF;
+	const uint8_t state = checksum_state_of(r->f.in,
+	    r->f.reign->primary_id);
 
 	if (state <= CHECKSUMS_UNKNOWN || r->f.phase != REIGN_OPEN ||
-	    r->record.checksums.primary_lacks == lacks)
+	    r->f.state->level < LEVEL_RECOVERY ||
+	    r->record.checksums.of_primary == state ||
+	    !checksum_agents_are_ready(r->f.in))
 		return false;
-	r->record.checksums.primary_lacks = lacks;
+	r->record.checksums.of_primary = state;
 	r->record.checksums.announced_s = 0;
 	return store(r, "%s", "");
 }
@@ -271,11 +271,7 @@ add_checksums(struct window_round *r, bool is_open)
 	int64_t *announced_s = &r->record.checksums.announced_s;
 	char text[TEXT_MAX_LEN + 1];
 
-	if (in->state->level < LEVEL_RECOVERY)
-		return false;
-	if (note_primary_checksums(r))
-		return true;
-	if (step.member_id == 0)
+	if (step.member_id == 0 || in->state->level < LEVEL_RECOVERY)
 		return false;
 	if (checksum_time_of(in->state, step.member_id) ==
 		CHECKSUMS_ON_SCHEDULE &&
@@ -312,7 +308,7 @@ window_decide(const struct decide_input *input,
 	move->command.time_us = input->time_us;
 	decide_gather_facts(input, &r.f);
 	window_read_record(input->state, &r.record);
-	if (r.f.reign == NULL)
+	if (r.f.reign == NULL || note_primary_checksums(&r))
 		return;
 	if (r.record.turn.member_id != 0) {
 		(void)follow_turn(&r);

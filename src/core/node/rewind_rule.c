@@ -42,6 +42,8 @@ unlogged_change(const struct rewind_facts *facts)
 	if (!facts->hints_logged)
 		return "this node has run without data checksums and "
 		       "wal_log_hints";
+	if (facts->loses_checksums)
+		return "only this node has data checksums";
 	if (!facts->full_page_writes)
 		return "full_page_writes has been off";
 	if (facts->unknown_record)
