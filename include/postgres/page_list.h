@@ -1,5 +1,5 @@
 /*
- * page_list.h - the LSNs of a node's pages, as its last read has found them.
+ * page_list.h - the LSNs and digests of a node's pages, as its last read has found them.
  *
  * The list is a file in the data directory, where the other nodes can fetch it.
  * Backups and copies leave it out because of its name.  It only tells which pages
@@ -32,8 +32,8 @@ bool page_list_is_complete(const struct page_list_head *head);
 int64_t page_list_begin(const char *data_dir, lsn_t redo, int64_t now_us,
     char *errmsg);
 int64_t page_list_add(const char *data_dir, int64_t length,
-    const struct page_place *first, const lsn_t *lsns, uint32_t count,
-    char *errmsg);
+    const struct page_place *first, const struct page_summary *pages,
+    uint32_t count, char *errmsg);
 /* Flushes the list, and completes it unless ended_us is 0. */
 int64_t page_list_sync(const char *data_dir, int64_t length, int64_t ended_us,
     char *errmsg);
@@ -45,13 +45,14 @@ struct page_cursor {
 	FILE *stream;
 	struct page_place place;
 	lsn_t lsn;
+	uint16_t digest;
 	uint32_t left;
 	bool has_ended, has_failed;
 };
 
 /*
- * Moves "other" to its next page that is newer than the one in "own", although
- * it is not newer than redo.  A page that is not listed has the LSN 0.  Returns
+ * Moves "other" to its next page that is newer than the one in "own", or as old with
+ * another digest, and not newer than redo.  A page that is not listed has the LSN 0.  Returns
  * false at the end, or if a cursor has failed.
  */
 bool page_list_find_newer(struct page_cursor *own, struct page_cursor *other,

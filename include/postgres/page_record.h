@@ -30,12 +30,15 @@ struct bad_page {
 	/* If the page is valid, but another node has it with this newer LSN: */
 	lsn_t wanted;
 	char peer[NAME_MAX_LEN + 1];
-	lsn_t found; /* the LSN here; 0 for zeroes */
+	lsn_t found;	 /* the LSN here; 0 for zeroes */
+	bool is_altered; /* Both have that LSN, but their contents differ. */
 	/* A third node that has this node's version, if either may be right. */
 	char ally[NAME_MAX_LEN + 1];
 	/* These are of the last look at the other nodes. */
 	enum page_result verdict;
 	const struct page_peer *twin; /* has this very version */
+	unsigned twins,
+	    rivals; /* nodes with the same contents, and with others */
 };
 
 /* The reasons for a read, weakest first. */

@@ -28,6 +28,12 @@ struct page_place {
 	uint32_t block; /* within that file */
 };
 
+/* What a list keeps of a page. */
+struct [[gnu::packed]] page_summary {
+	lsn_t lsn;
+	uint16_t digest; /* the low bits of page_digest() */
+};
+
 /* Returns true for the files that hold a table's or an index's own pages. */
 bool page_is_in_main_fork(const char *file);
 lsn_t page_lsn(const void *page);
@@ -57,6 +63,12 @@ const char *page_keys_file(const char *file, char name[PATH_BUFFER_SIZE]);
 bool page_is_behind(const struct page_format *format, const void *page,
     const void *other);
 /*
+ * Returns a hash of a table's rows or a B-tree's entries, without their hint bits.
+ * It is the same on all nodes that have the page with the same LSN, and 0 for any
+ * other kind of page.
+ */
+uint64_t page_digest(const struct page_format *format, const uint8_t *page);
+/*
  * Returns true if two pages have a row or an index entry in common.  One that has
  * none may be a later version, but may as well come from another file.
  */
@@ -74,8 +86,8 @@ struct page_scan {
 	struct page_place place;
 	int64_t budget;
 	lsn_t bad_lsn; /* that of a bad page, or 0 */
-	/* Unless it is NULL, this takes the LSNs of PAGE_LSNS_MAX sound pages. */
-	lsn_t *lsns;
+	/* Unless it is NULL, this takes PAGE_LSNS_MAX sound pages. */
+	struct page_summary *summaries;
 	uint32_t count;
 };
 

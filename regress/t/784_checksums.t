@@ -141,15 +141,32 @@ subtest 'nodes with and without checksums work together' => sub {
 	is($t->sql('n1', $rows), $expected, 'and it is still readable');
 };
 
-subtest 'every node gets them, with one switchover' => sub {
+subtest 'a wrong byte is found, also under a new checksum' => sub {
+	$t->sql('primary', "CREATE TABLE account AS SELECT 'balance=1000' b", 'VACUUM FREEZE account');
+	$t->done('all nodes are equal, and have the row on disk', 'verify');
 	$t->done('n2 becomes the primary', qw(switchover n2 --yes));
 	$t->wait_healthy or die "not healthy\n";
+	my $path = $n1->data_dir . '/' . $t->sql('n2', "SELECT pg_relation_filepath('account')");
+
+	open my $file, '+<:raw', $path or die "$path: $!\n";
+	seek $file, index(slurp($path), 'balance=') + 8, 0;
+	print $file '9';
+	close $file or die "$path: $!\n";
+	$t->done('checksums are wanted', qw(config set add_checksums=auto));
+	ok(has_event(qr/n1 now has data checksums/), 'the standby gets them by itself');
+	like($t->wait_finding('page_checksums', 'n1')->{text}, qr/public.account .*has other contents than on/,
+	    'the nodes then compare their pages');
+	is($t->sql('n1', 'TABLE account'), 'balance=9000', 'nothing is overwritten unasked');
+	$t->done('the operator clones it again', qw(reclone n1 --yes));
+	ok($t->wait_no_finding('page_checksums') && $t->wait_healthy, 'which ends the finding');
+	is($t->sql('n1', 'TABLE account'), 'balance=1000', 'and mends the row');
+};
+
+subtest 'every node gets them, with one switchover' => sub {
 	$t->sql('n2', 'CREATE UNLOGGED TABLE cache AS SELECT 1 n');
 	my $epoch = $t->agreed->{epoch};
 	my $ledger = $t->ledger;
 
-	$t->done('checksums are wanted', qw(config set add_checksums=auto));
-	ok(has_event(qr/n1 now has data checksums/), 'the standby gets them by itself');
 	ok(has_event(qr/n2 has no data checksums; at verify_schedule/), 'the switchover is announced');
 	like($t->ctl_text('status'), qr/add_checksums=at_once/, 'status says how to have it now');
 	$t->done('the operator wants that', qw(config set add_checksums=at_once));

@@ -100,6 +100,44 @@ test_overwritten(void)
 }
 
 static void
+test_altered(void)
+{
+	static const struct page_peer twin[] = { { 3, true, "n3", "host=n3" },
+		{ 2, true, "n2", "host=n2" } };
+	static const struct page_peer rivals[] = { { 4, true, "n4", "host=n4" },
+		{ 2, true, "n2", "host=n2" } };
+
+	begin();
+	change(&pg, 5, 500, ROW + offsetof(struct row_header, infomask), 1);
+	is_int(after_verify(), PAGES_SOUND, "a hint bit alters no page");
+	change(&pg, 5, 500, ROW + 31, 1);
+	ok(after_verify() == PAGES_CORRUPT && compared.is_disputed,
+	    "a byte of a row does, and of two nodes either may be right");
+	is_text(part.text,
+	    "a relation (file " TABLE
+	    ", block 5 has other contents than on n2)",
+	    "the page is named");
+	facts.peers = rivals;
+	facts.peer_count = 2;
+	restart_agent();
+	ok(after_rounds(1) == PAGES_CORRUPT && compared.is_disputed,
+	    "a standby that is alone keeps its version");
+	facts.wrote_to.value = UINT64_MAX;
+	ok(after_rounds(1) == PAGES_CORRUPT && !compared.is_disputed &&
+		compared.peers[0].has_better,
+	    "a primary that is alone hands over");
+	facts.wrote_to.value = 0;
+	facts.peers = twin;
+	is_int(after_rounds(1), PAGES_SOUND,
+	    "the version of most nodes is sound");
+	zero(&pg, 40);
+	ok(after_verify() == PAGES_CORRUPT && strstr(part.text, "40") != NULL,
+	    "... and hides no later damage in its file");
+	facts.peers = &peer;
+	facts.peer_count = 1;
+}
+
+static void
 test_failure(void)
 {
 	const struct page_peer prompt = { 2, false, "n2", "host=n2" };
@@ -408,6 +446,7 @@ main(void)
 	test_damage();
 	test_overwritten();
 	test_failure();
+	test_altered();
 	test_no_damage();
 	test_dispute();
 	test_indexes();

@@ -160,7 +160,7 @@ check_judge_pages(const struct state *state, const char *node,
 		    "complete read: %s%s%s", report->more.comparison.skips_encrypted ?
 		    ", but the databases with keys of pg_tde are not verified" :
 		    part->lacks_checksums ? ", but data "
-		    "checksums are off, so most damage is not noticed" : "", when,
+		    "checksums are off, so only a comparison finds changed bytes" : "", when,
 		    gap[0] != '\0' ? "; " : "", gap);
 	else if (corruption_in_backup(state, node, &text) != 0)
 		say(finding, CHECK_WARN, fix, "%s", text);

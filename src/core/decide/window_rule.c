@@ -269,7 +269,7 @@ add_checksums(struct window_round *r, bool is_open)
 	const struct window_step step = { .kind = WINDOW_CHECKSUMS,
 		.member_id = checksum_next_node(in) };
 	int64_t *announced_s = &r->record.checksums.announced_s;
-	char text[TEXT_MAX_LEN + 1];
+	char text[TEXT_MAX_LEN + 1], schedule[SETTING_TEXT_MAX];
 
 	if (step.member_id == 0 || in->state->level < LEVEL_RECOVERY)
 		return false;
@@ -278,9 +278,12 @@ add_checksums(struct window_round *r, bool is_open)
 	    *announced_s == 0) {
 		*announced_s = r->now_s;
 		return store(r,
-		    "%s has no data checksums; at verify_schedule, a day from "
-		    "now or later, it will switch over to get them",
-		    r->f.reign->name);
+		    "%s has no data checksums; at verify_schedule (%s), but "
+		    "not "
+		    "within the next day, it will switch over to get them",
+		    r->f.reign->name,
+		    setting_text(setting_named("verify_schedule"),
+			&in->state->settings, schedule));
 	}
 	if (!checksum_is_due(in, &r->record,
 		is_open && r->record.stopped[0] == '\0' &&

@@ -127,7 +127,10 @@ kill_stray(const struct postgres *pg, const struct stray_work *stray,
 	return 0;
 }
 
-/* Checksums must not make files look sound that somebody else has changed. */
+/*
+ * Checksums must not make files look sound that somebody else has changed.  A page
+ * that was wrong before gets one too, so the nodes compare their pages afterwards.
+ */
 static int
 add_checksums(const struct postgres *pg, const struct checksum_work *work,
     char *errmsg)
@@ -140,7 +143,7 @@ add_checksums(const struct postgres *pg, const struct checksum_work *work,
 		return fail(errmsg, "another server has started meanwhile");
 	if (found.is_unreadable || found.doubt.kind != DOUBT_NONE)
 		return fail(errmsg, "%s", found.reason);
-	return file_record_forget(pg->state_dir, errmsg) != 0 ?
+	return file_record_accept(pg->state_dir, errmsg) != 0 ?
 	    -1 :
 	    checksums_add(pg->data_dir, work->progress, errmsg);
 }

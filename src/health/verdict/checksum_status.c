@@ -64,11 +64,19 @@ void
 checksums_warn(struct assessment *s)
 {
 	struct decide_input input;
+	const bool is_off = s->state->settings.add_checksums ==
+	    ADD_CHECKSUMS_OFF;
+	bool some_have = false;
 	uint32_t next_id;
 
-	if (s->stale || s->state->settings.add_checksums == ADD_CHECKSUMS_OFF)
+	if (s->stale)
 		return;
 	coordinator_input(s->parts->coordinator, &input);
+	for (uint32_t i = 0; i < s->state->member_count; i++)
+		some_have |= checksum_state_of(&input,
+				 s->state->members[i].id) == CHECKSUMS_ON;
+	if (is_off && !some_have)
+		return;
 	next_id = checksum_next_node(&input);
 	for (uint32_t i = 0; i < s->state->member_count; i++) {
 		const struct member *member = &s->state->members[i];
@@ -81,7 +89,13 @@ checksums_warn(struct assessment *s)
 		    member->phase != MEMBER_READY)
 			continue;
 		s->subject = member;
-		if (part->error[0] != '\0')
+		if (is_off)
+			status_warn(s, FINDING_no_checksums,
+			    LACKS
+			    ". Other nodes have them, but add_checksums is "
+			    "off",
+			    member->name);
+		else if (part->error[0] != '\0')
 			status_warn(s, FINDING_no_checksums,
 			    "%s could not get data checksums: %s. After the "
 			    "cause is mended, failoverctl agent-restart on its "

@@ -11,11 +11,11 @@
 
 #include "core/shorten.h"
 
-#define FORMAT "lsns 1"
+#define FORMAT "lsns 2"
 
 struct page_run {
 	struct page_place first;
-	uint32_t count; /* of the LSNs that follow */
+	uint32_t count; /* of the summaries that follow */
 };
 
 bool
@@ -59,8 +59,8 @@ page_list_begin(const char *data_dir, lsn_t redo, int64_t now_us, char *errmsg)
 
 int64_t
 page_list_add(const char *data_dir, int64_t length,
-    const struct page_place *first, const lsn_t *lsns, uint32_t count,
-    char *errmsg)
+    const struct page_place *first, const struct page_summary *pages,
+    uint32_t count, char *errmsg)
 {
 	struct page_run run = { .first.block = first->block, .count = count };
 
@@ -68,7 +68,7 @@ page_list_add(const char *data_dir, int64_t length,
 	length = write_at(data_dir, length, &run, sizeof(run), errmsg);
 	return length < 0 ?
 	    -1 :
-	    write_at(data_dir, length, lsns, count * sizeof(*lsns), errmsg);
+	    write_at(data_dir, length, pages, count * sizeof(*pages), errmsg);
 }
 
 int64_t
@@ -118,10 +118,13 @@ begin_run(struct page_cursor *cursor)
 static bool
 advance(struct page_cursor *cursor)
 {
+	struct page_summary page;
+
 	cursor->place.block++;
 	if ((cursor->left > 0 || begin_run(cursor)) &&
-	    fread_unlocked(&cursor->lsn, sizeof(cursor->lsn), 1,
-		cursor->stream) == 1) {
+	    fread_unlocked(&page, sizeof(page), 1, cursor->stream) == 1) {
+		cursor->lsn = page.lsn;
+		cursor->digest = page.digest;
 		cursor->left--;
 		return true;
 	}
@@ -151,7 +154,9 @@ page_list_find_newer(struct page_cursor *own, struct page_cursor *other,
 		while (!own->has_ended &&
 		    (order = compare_places(&own->place, &other->place)) < 0)
 			(void)advance(own);
-		if (order != 0 || own->lsn.value < other->lsn.value)
+		if (order != 0 || own->lsn.value < other->lsn.value ||
+		    (own->lsn.value == other->lsn.value &&
+			own->digest != other->digest))
 			return !own->has_failed;
 	}
 	return false;

@@ -42,6 +42,8 @@ struct row_header {
 #define ROW_IS_FROZEN	0x300U
 /* The flags of an index page, some of which are hints, are in its last bytes. */
 #define INDEX_FLAG_BYTES     4U
+#define BTREE_SPECIAL_BYTES  16U
+#define MAX_BT_CYCLE_ID	     0xFF7F /* of access/nbtree.h */
 #define BRIN_PAGETYPE_REVMAP 0xF092 /* of access/brin_page.h */
 
 static uint16_t
@@ -261,6 +263,64 @@ page_is_behind(const struct page_format *format, const void *page,
 		RULE_OFF("hints-are-no-change"));
 }
 
+static uint64_t
+mix(uint64_t hash, uint64_t word)
+{
+	hash = (hash ^ word) * UINT64_C(0x9E3779B97F4A7C15);
+	return hash ^ hash >> 32;
+}
+
+/* Every page of a read passes through here, so this takes eight bytes at a time. */
+static uint64_t
+mix_bytes(uint64_t hash, const uint8_t *bytes, size_t len)
+{
+	uint64_t word;
+
+	for (; len >= sizeof(word);
+	     len -= sizeof(word), bytes += sizeof(word)) {
+		memcpy(&word, bytes, sizeof(word));
+		hash = mix(hash, word);
+	}
+	for (word = 0; len > 0; len--)
+		word = word << 8 | *bytes++;
+	return mix(hash, word);
+}
+
+/* wal_consistency_checking holds replay to these very bytes; see heap_mask(). */
+uint64_t
+page_digest(const struct page_format *format, const uint8_t *page)
+{
+	struct page_header x;
+	struct line_pointer p;
+	uint64_t digest = 0;
+	uint16_t type;
+	bool is_table;
+
+	memcpy(&x, page, sizeof(x));
+	memcpy(&type, page + format->bytes - sizeof(type), sizeof(type));
+	is_table = x.special == format->bytes;
+	if (!is_valid(format, &x) ||
+	    (!is_table &&
+		(x.special + BTREE_SPECIAL_BYTES != format->bytes ||
+		    type > MAX_BT_CYCLE_ID)))
+		return 0;
+	for (size_t at = ITEMS_OFFSET; at + sizeof(p) <= x.lower;
+	     at += sizeof(p)) {
+		const size_t skipped = is_table ? ROW_DATA_OFFSET : 0;
+		uint32_t xmin = 0;
+
+		memcpy(&p, page + at, sizeof(p));
+		if (p.len <= skipped || p.offset < x.upper ||
+		    p.offset + p.len > x.special)
+			continue;
+		if (is_table)
+			memcpy(&xmin, page + p.offset, sizeof(xmin));
+		digest += mix_bytes(mix(at << 16 | p.len, (uint64_t)xmin << 32),
+		    page + p.offset + skipped, p.len - skipped);
+	}
+	return digest;
+}
+
 /* A row keeps its number and its xmin, and an index entry mostly its place. */
 bool
 page_shares_item(const struct page_format *format, const uint8_t *page,
@@ -309,8 +369,11 @@ verify_chunk(const struct page_format *format, struct page_scan *scan,
 				   chunk + at) :
 			       !is_zero(chunk + at, len - at))
 			break;
-		if (scan->lsns != NULL && is_whole)
-			scan->lsns[scan->count++] = page_lsn(chunk + at);
+		if (scan->summaries != NULL && is_whole)
+			scan->summaries[scan->count++] = (struct page_summary){
+				page_lsn(chunk + at),
+				(uint16_t)page_digest(format, chunk + at)
+			};
 	}
 	return at;
 }

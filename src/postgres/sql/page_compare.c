@@ -1,5 +1,6 @@
 /*
- * page_compare.c - finds the pages that another node has, and this one has lost.
+ * page_compare.c - finds the pages that another node has, and this one has lost
+ * or has with other contents.
  *
  * The lists only name pages to look at.  A page counts once both versions have been
  * read again and the catalog has its file.  Nothing is written on either node.
@@ -150,9 +151,25 @@ is_behind(const struct peer_session *s, const struct page_place *place,
 }
 
 static bool
+is_altered(const struct peer_session *s, const struct page_place *place,
+    const struct page_pair *pair)
+{
+	return pair->own_len == (int)s->format.bytes &&
+	    other_is_sound(s, place, pair) &&
+	    page_is_sound(&s->round->format, place->file, place->block,
+		pair->own) &&
+	    page_lsn(pair->own).value == page_lsn(pair->other).value &&
+	    page_digest(&s->format, pair->own) !=
+	    page_digest(&s->format, pair->other) &&
+	    !RULE_OFF("contents-compared");
+}
+
+static bool
 other_is_better(const struct peer_session *s, const struct bad_page *page,
     const struct page_pair *pair)
 {
+	if (page->is_altered)
+		return is_altered(s, &page->place, pair);
 	if (lsn_is_known(page->wanted))
 		return is_behind(s, &page->place, pair,
 		    lsn_max(page->wanted, s->round->redo));
@@ -242,10 +259,13 @@ judge_listed(struct peer_session *s, struct page_record *record)
 		if (fetch_other(s, &place, &pair) != 0)
 			return -1;
 		is_twin = other_is_sound(s, &place, &pair) &&
-		    page_lsn(pair.other).value == page_lsn(pair.own).value;
+		    page_lsn(pair.other).value == page_lsn(pair.own).value &&
+		    !is_altered(s, &place, &pair);
+		page->twins += is_twin;
 		if (is_twin)
 			page->twin = s->peer;
 		if (other_is_better(s, page, &pair)) {
+			page->rivals++;
 			page->verdict = PAGE_BAD;
 			if (page->peer[0] == '\0')
 				shorten_copy(page->peer, sizeof(page->peer),
@@ -269,6 +289,27 @@ note_ally(struct bad_page *page)
 	if (lsn_is_known(page->wanted) && page->verdict == PAGE_BAD &&
 	    page->twin != NULL && !RULE_OFF("stray-page-disputed"))
 		shorten_copy(page->ally, sizeof(page->ally), page->twin->name);
+}
+
+/*
+ * Contents that most nodes have are taken for sound.  They may still be those of one
+ * bad page and its clones, so the others are never replaced without a person.  Only
+ * a primary that is alone against its standbys hands over.
+ */
+static void
+judge_altered(struct bad_page *page, const struct page_round *round)
+{
+	const bool is_primary = round->wrote_to.value == UINT64_MAX;
+
+	if (page->twins + page->rivals == 0)
+		return;
+	page->verdict = page->twins >= page->rivals ? PAGE_FILE_ENDED :
+						      PAGE_BAD;
+	shorten_copy(page->ally, sizeof(page->ally),
+	    (is_primary && page->twins == 0 && page->rivals > 1) ||
+		    RULE_OFF("altered-page-disputed") ?
+		"" :
+		page->peer);
 }
 
 /* A node that does not answer still has the page that it was seen to have. */
@@ -295,6 +336,7 @@ page_compare_listed(struct page_record *record, const struct postgres *pg,
 		    PAGE_FAILED :
 		    PAGE_FILE_ENDED;
 		page->twin = NULL;
+		page->twins = page->rivals = 0;
 	}
 	for (uint32_t i = 0; i < round->peer_count; i++) {
 		struct peer_session s = { pg, round, .peer = &round->peers[i] };
@@ -308,7 +350,10 @@ page_compare_listed(struct page_record *record, const struct postgres *pg,
 		PQfinish(s.conn);
 	}
 	for (size_t i = 0; i < record->count; i++)
-		note_ally(&record->pages[i]);
+		if (record->pages[i].is_altered)
+			judge_altered(&record->pages[i], round);
+		else
+			note_ally(&record->pages[i]);
 }
 
 /* ---- the lists ---- */
@@ -357,8 +402,32 @@ struct file_progress {
 	char file[sizeof((struct page_place){ 0 }.file)];
 	/* A sorted build leaves the LSN 1 on the primary's pages of a GiST index. */
 	unsigned hinted, built;
-	bool is_settled;
+	bool is_settled, has_altered;
 };
+
+/* Returns -1 if the catalog cannot tell whether the file matters. */
+static int
+note_page(struct peer_session *s, struct page_record *record,
+    const struct page_place *place, const struct page_pair *pair)
+{
+	const int is_replicated = RULE_OFF("orphan-not-compared") ?
+	    1 :
+	    page_catalog_is_replicated(s->pg, place->file);
+	struct bad_page page = { .place = *place,
+		.wanted = page_lsn(pair->other),
+		.is_lost = pair->own_len < (int)s->format.bytes,
+		.found = page_lsn(pair->own),
+		.is_altered = is_altered(s, place, pair) };
+
+	if (is_replicated < 0)
+		return fail(s->errmsg,
+		    "file %s differs, but its database does not answer",
+		    place->file);
+	shorten_copy(page.peer, sizeof(page.peer), s->peer->name);
+	if (is_replicated > 0)
+		page_record_note(record, &page);
+	return 0;
+}
 
 static int
 look_at(struct peer_session *s, struct page_record *record,
@@ -367,40 +436,31 @@ look_at(struct peer_session *s, struct page_record *record,
 	const struct page_place *place = &listed->place;
 	struct page_pair pair;
 	unsigned *harmless;
+	lsn_t own;
 
 	read_own(s, place, &pair);
-	harmless = page_lsn(pair.own).value == 1 ? &file->built : &file->hinted;
-	if (page_lsn(pair.own).value >= listed->lsn.value ||
-	    (*harmless >= HINTED_PAGES_MAX && page_lsn(pair.own).value != 0))
+	own = page_lsn(pair.own);
+	harmless = own.value == 1 ? &file->built : &file->hinted;
+	if (own.value == listed->lsn.value ? file->has_altered ||
+		    (uint16_t)page_digest(&s->format, pair.own) ==
+			listed->digest :
+					     own.value > listed->lsn.value ||
+		    (*harmless >= HINTED_PAGES_MAX && own.value != 0))
 		return 0;
 	if (fetch_other(s, place, &pair) != 0)
 		return -1;
 	file->is_settled = pair.other_len <= 0;
+	if (is_altered(s, place, &pair)) {
+		file->has_altered = true;
+		file->is_settled = note_page(s, record, place, &pair) != 0;
+		return file->is_settled ? -1 : 0;
+	}
 	if (!is_behind(s, place, &pair, redo)) {
 		*harmless += page_lsn(pair.other).value == listed->lsn.value;
 		return 0;
 	}
 	file->is_settled = true;
-	switch (RULE_OFF("orphan-not-compared") ?
-		1 :
-		page_catalog_is_replicated(s->pg, place->file)) {
-	case 0:
-		return 0;
-	case 1:
-		break;
-	default:
-		return fail(s->errmsg,
-		    "file %s differs, but its database does not answer",
-		    place->file);
-	}
-	struct bad_page page = { .place = *place,
-		.wanted = page_lsn(pair.other),
-		.is_lost = pair.own_len < (int)s->format.bytes,
-		.found = page_lsn(pair.own) };
-
-	shorten_copy(page.peer, sizeof(page.peer), s->peer->name);
-	page_record_note(record, &page);
-	return 0;
+	return note_page(s, record, place, &pair);
 }
 
 /* CREATE DATABASE can copy old pages, of which an earlier list knows nothing. */

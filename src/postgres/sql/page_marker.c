@@ -52,6 +52,7 @@ page_marker_load(struct page_record *record, const char *state_dir)
 		page->place.block = (uint32_t)json_number_of(entry, "block");
 		page->strikes = json_flag(entry, "corrupt") ? PAGE_STRIKES : 0;
 		page->is_lost = json_flag(entry, "lost");
+		page->is_altered = json_flag(entry, "altered");
 		page->found.value = (uint64_t)json_number_of(entry, "found");
 		page->wanted.value = (uint64_t)json_number_of(entry, "wanted");
 		shorten_copy(page->peer, sizeof(page->peer),
@@ -76,8 +77,9 @@ page_marker_save(struct page_record *record, const char *state_dir,
 		const struct bad_page *page = &record->pages[i];
 
 		json_object_set_new(pages, page->place.file,
-		    json_pack("{s:b,s:i,s:b,s:I,s:I,s:s,s:s}", "lost",
-			page->is_lost, "block", page->place.block, "corrupt",
+		    json_pack("{s:b,s:b,s:i,s:b,s:I,s:I,s:s,s:s}", "altered",
+			page->is_altered, "lost", page->is_lost, "block",
+			page->place.block, "corrupt",
 			page->strikes >= PAGE_STRIKES, "found",
 			(json_int_t)page->found.value, "wanted",
 			(json_int_t)page->wanted.value, "peer", page->peer,

@@ -163,7 +163,10 @@ page_record_note(struct page_record *record, const struct bad_page *page)
 	}
 	if (listed == end)
 		record->count++;
-	else if (listed->strikes > 0 || !lsn_is_known(page->wanted)) {
+	/* An altered page may turn out to be the other node's fault. */
+	else if ((listed->strikes > 0 || !lsn_is_known(page->wanted)) &&
+	    !(listed->is_altered && !page->is_altered &&
+		listed->strikes < PAGE_STRIKES)) {
 		if (page->place.block < listed->place.block &&
 		    !lsn_is_known(page->wanted) &&
 		    !lsn_is_known(listed->wanted))
@@ -254,15 +257,15 @@ static enum page_result
 read_file(struct page_record *record, const struct postgres *pg,
     const struct page_format *format, int64_t *budget, char *errmsg)
 {
-	lsn_t lsns[PAGE_LSNS_MAX];
-	struct page_scan scan = { record->next, *budget, .lsns = lsns };
+	struct page_summary pages[PAGE_LSNS_MAX];
+	struct page_scan scan = { record->next, *budget, .summaries = pages };
 	const enum page_result result = page_scan_file(pg->data_dir, format,
 	    &scan, errmsg);
 
 	if (scan.count > 0 && record->list_bytes > 0 &&
 	    page_is_in_main_fork(scan.place.file))
 		record->list_bytes = page_list_add(pg->data_dir,
-		    record->list_bytes, &record->next, lsns, scan.count,
+		    record->list_bytes, &record->next, pages, scan.count,
 		    record->unlisted);
 	record->next = scan.place;
 	*budget = scan.budget - (result == PAGE_BAD ? format->bytes : 0);
@@ -490,6 +493,10 @@ describe(const struct bad_page *page, char text[TEXT_MAX_LEN + 1])
 	else if (!lsn_is_known(page->wanted))
 		text_append(text, TEXT_MAX_LEN + 1, ", block %u)",
 		    page->place.block);
+	else if (page->is_altered)
+		text_append(text, TEXT_MAX_LEN + 1,
+		    ", block %u has other contents than on %s)",
+		    page->place.block, page->peer);
 	else if (page->ally[0] != '\0')
 		text_append(text, TEXT_MAX_LEN + 1,
 		    ", block %u is as on %s, but %s has another)",
@@ -514,7 +521,8 @@ report_comparison(const struct page_record *record,
 
 		is_undecided |= page->strikes < PAGE_STRIKES &&
 		    lsn_is_known(page->wanted);
-		comparison->is_disputed |= page->ally[0] != '\0';
+		comparison->is_disputed |= page->ally[0] != '\0' &&
+		    (!page->is_altered || page->strikes >= PAGE_STRIKES);
 	}
 	for (uint32_t i = 0; i < comparison->count; i++) {
 		comparison->peers[i].has_better &= has_strikes(record,
