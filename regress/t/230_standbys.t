@@ -122,11 +122,14 @@ $t->survives('the primary, while replay is paused' => sub {
 	# A pause is its owner's to end, but it must be said.
 	my ($third) = grep { $_->name ne $status->{primary} }
 	    $t->standbys($before);
+	# The agent resumes replay if commits wait for the old primary's boot.
+	my $name = $third->name;
 	ok($t->wait_status(sub {
 		return ($third->status($_[0])->{message} // '') =~
-		    /replay is paused/;
-	}, 60, 'the reason why ' . $third->name . ' does not follow'),
-	    $third->name . ' waits with a reason');
+		    /replay is paused/ ||
+		    $t->ctl_text('events') =~ /$name: resumed the paused replay/;
+	}, 60, "the reason why $name does not follow"),
+	    "$name waits with a reason, or says why it goes on");
 	ok(defined $third->answer('SELECT pg_wal_replay_resume()'),
 	    'resumed');
 });

@@ -213,7 +213,9 @@ written_to
 	commit_rows($t->nodes);
 	power_off;
 	write_by_hand($primary, $added);
-	$_->boot for (grep { $_ != $primary } $t->nodes), $primary;
+	# The standbys must not fail over by themselves while the primary boots.
+	$_->start for $t->nodes;
+	$_->heal for $primary, grep { $_ != $primary } $t->nodes;
 	is_replaced($primary, $added);
 }
 

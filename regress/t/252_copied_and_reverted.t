@@ -52,7 +52,8 @@ sub copy_of
 
 $t->wait_settled;
 $n1->answer('CREATE TABLE t (i int)');
-$_->snapshot('data', 'state') for $n1, $n2;
+# The standby must not have WAL that the primary's snapshot lacks.
+$_->snapshot('data', 'state') for $n2, $n1;
 
 subtest 'a copy of the primary' => sub {
 	my $before = $t->wait_settled;
