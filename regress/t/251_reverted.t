@@ -273,6 +273,8 @@ case 'two machines, and the standby with the commits comes late' => sub {
 	ok($t->wait_until(sub { defined $primary->psql('CREATE TABLE later AS '
 	    . 'SELECT generate_series(1, 50000)', 20) }, 90, 'a commit'),
 	    'nobody can tell, and the old primary writes past that standby');
+	# The standby's newer pages now have LSNs before the primary's redo LSN.
+	$primary->answer('CHECKPOINT');
 	$late->boot;
 	is_kept($late, $rows);
 	$rows -= 200;

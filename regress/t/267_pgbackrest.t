@@ -100,6 +100,7 @@ subtest 'corrupt pages on every node, after a backup east of UTC' => sub {
 };
 
 subtest 'corrupt pages on the standby alone' => sub {
+	$t->done('no clone is to overtake the repair by hand', qw(config set reclone=ask));
 	flip_byte($_) for $primary, $standby;
 	$t->done('both are repaired, and a backup replaces the file', 'backup');
 	comes_to('status', qr/^[01] (?!.*corrupt)/, 'the warnings end');

@@ -280,7 +280,7 @@ finish_done(struct work *work)
 		log_warning("clone", "%s", locate.task.errmsg);
 	guarded_forget_control(ex->server);
 	ex->markers_known = false;
-	ex->history.known = false;
+	ex->history.known = ex->rejoin->had_conflict = false;
 	relapse_forget(ex);
 	if (ex->rejoin->clone.step == CLONE_FINISH &&
 	    ex->rejoin->clone.from_repository)

@@ -131,6 +131,7 @@ plan_make(struct execute *ex, struct step_facts *f)
 	if (!wal_check_has_conflict(server))
 		return;
 	f->plan = REJOIN_REFUSE;
+	part->had_conflict = true;
 	/* An earlier run of the agent may have given it an upstream. */
 	f->upstream_other = f->upstream_other || !ex->in_force.sync.known;
 }
@@ -141,8 +142,7 @@ plan_shared_end(const struct execute *ex)
 	const struct rejoin_part *part = ex->rejoin;
 	struct rejoin_found found = { 0 };
 
-	if (!part->end_known || part->foreign ||
-	    wal_check_has_conflict(ex->server) ||
+	if (!part->end_known || part->foreign || part->had_conflict ||
 	    ex->server->files.doubt.kind == DOUBT_RUN)
 		return (lsn_t){ 0 };
 	return rejoin_plan(&ex->local->state, &part->end, &found) ==

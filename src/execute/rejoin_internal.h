@@ -119,6 +119,7 @@ struct rejoin_part {
 	struct late_run late;
 	struct clone_search clone_search;
 	bool may_ask_clone; /* a clone would destroy no commits to be kept */
+	bool had_conflict;  /* A copy makes the WAL check forget that. */
 	bool was_attached;  /* the last plan that was known is "attach" */
 	struct rejoin_progress progress;
 	struct clone_run clone;
