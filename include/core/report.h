@@ -514,6 +514,8 @@ struct report_comparison {
 	bool skips_encrypted;	/* The read has left out files of pg_tde. */
 	/* Its page may be the right one after all, so only a person repairs it. */
 	bool is_disputed;
+	/* Nor does it stand alone against several nodes, so a primary stays one. */
+	bool may_be_right;
 	/* A lost page that it has changed as the primary within a day, or "". */
 	char overwritten[TEXT_MAX_LEN + 1];
 	bool has_refused_copy;	/* Its last clone has met a corrupt page. */

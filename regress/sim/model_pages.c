@@ -23,7 +23,7 @@ model_report_pages(const struct node *node, struct report *report)
 	integrity->pages = PAGES_SOUND;
 	integrity->found_us = integrity->verified_us = INT64_MAX;
 	part->list_us = LISTED_US;
-	part->is_disputed = node->disputes_pages;
+	part->is_disputed = part->may_be_right = node->disputes_pages;
 	for (uint32_t i = 0; i < sim.node_count && node->compares_pages; i++) {
 		const struct node *other = sim.nodes[i];
 		const bool has_better = (node->lost_pages &

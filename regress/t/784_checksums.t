@@ -3,7 +3,7 @@
 #
 # Group: faults
 # Needs: root
-# With --all: every-version
+# With --all: new-pgbackrest
 
 use strict;
 use warnings;

@@ -144,9 +144,9 @@ test_primary(void)
 	is_int(next_command(), CMD_NONE,
 	    "but not at the cost of a logical slot");
 	report_of(2)->more.slots.lacking = 0;
-	report_of(1)->more.comparison.is_disputed = true;
+	report_of(1)->more.comparison.may_be_right = true;
 	is_int(next_command(), CMD_NONE, "nor if its own page may be right");
-	report_of(1)->more.comparison.is_disputed = false;
+	report_of(1)->more.comparison.may_be_right = false;
 	find_corrupt(2);
 	find_corrupt(3);
 	is_int(next_command(), CMD_NONE,

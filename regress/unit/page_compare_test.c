@@ -100,6 +100,23 @@ test_overwritten(void)
 }
 
 static void
+test_digest(void)
+{
+	const uint16_t special = BYTES - sizeof(struct btree_special);
+	const struct line_pointer pointer = { ROW, 1, 16 };
+	struct btree_special deleted = { .flags = 4 };
+	uint8_t page[BYTES];
+
+	make_page(page, 1, true);
+	memcpy(page + offsetof(struct page_header, special), &special,
+	    sizeof(special));
+	memcpy(page + ITEMS_OFFSET, &pointer, sizeof(pointer));
+	ok(page_digest(&format, page) != 0, "a B-tree's entries are compared");
+	memcpy(page + special, &deleted, sizeof(deleted));
+	ok(page_digest(&format, page) == 0, "... but not on a deleted page");
+}
+
+static void
 test_altered(void)
 {
 	static const struct page_peer twin[] = { { 3, true, "n3", "host=n3" },
@@ -111,7 +128,7 @@ test_altered(void)
 	change(&pg, 5, 500, ROW + offsetof(struct row_header, infomask), 1);
 	is_int(after_verify(), PAGES_SOUND, "a hint bit alters no page");
 	change(&pg, 5, 500, ROW + 31, 1);
-	ok(after_verify() == PAGES_CORRUPT && compared.is_disputed,
+	ok(after_verify() == PAGES_CORRUPT && compared.may_be_right,
 	    "a byte of a row does, and of two nodes either may be right");
 	is_text(part.text,
 	    "a relation (file " TABLE
@@ -121,12 +138,9 @@ test_altered(void)
 	facts.peer_count = 2;
 	restart_agent();
 	ok(after_rounds(1) == PAGES_CORRUPT && compared.is_disputed,
-	    "a standby that is alone keeps its version");
-	facts.wrote_to.value = UINT64_MAX;
-	ok(after_rounds(1) == PAGES_CORRUPT && !compared.is_disputed &&
-		compared.peers[0].has_better,
-	    "a primary that is alone hands over");
-	facts.wrote_to.value = 0;
+	    "a node that is alone keeps its version");
+	ok(!compared.may_be_right && compared.peers[0].has_better,
+	    "... but hands over if it is the primary");
 	facts.peers = twin;
 	is_int(after_rounds(1), PAGES_SOUND,
 	    "the version of most nodes is sound");
@@ -446,6 +460,7 @@ main(void)
 	test_damage();
 	test_overwritten();
 	test_failure();
+	test_digest();
 	test_altered();
 	test_no_damage();
 	test_dispute();

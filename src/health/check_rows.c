@@ -41,6 +41,7 @@
 	"  FROM pg_show_all_settings() WHERE name = 'synchronous_commit'"      \
 	" UNION ALL (SELECT 'pending', name, '' FROM pg_show_all_settings()"   \
 	"  WHERE pending_restart AND source <> 'command line'"                 \
+	"   AND name <> 'restore_command'"                                     \
 	"  ORDER BY name <> 'archive_mode', name)"                             \
 	" UNION ALL SELECT 'hba_file', current_setting('hba_file'), ''"        \
 	" UNION ALL (SELECT DISTINCT ON (2) 'length', lower(name),"            \

@@ -379,6 +379,7 @@ format_comparison(struct codec *codec, struct report_comparison *part)
 	codec_bool(codec, &part->has_failed);
 	codec_bool(codec, &part->skips_encrypted);
 	codec_bool(codec, &part->is_disputed);
+	codec_bool(codec, &part->may_be_right);
 	codec_string(codec, part->overwritten, sizeof(part->overwritten));
 	codec_bool(codec, &part->has_refused_copy);
 	count = codec_count(codec, &part->count, 1, MEMBERS_MAX);

@@ -204,7 +204,7 @@ why_keep_corrupt(const struct facts *f, uint32_t target)
 {
 	if (f->paused)
 		return "no action: automatic failover is paused";
-	if (f->primary->report.more.comparison.is_disputed)
+	if (f->primary->report.more.comparison.may_be_right)
 		return "no action: another node has the primary's version too";
 	if (f->job != NULL && f->job->step != JOB_STEP_AT)
 		return "waiting for the running job";

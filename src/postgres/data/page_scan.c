@@ -42,9 +42,16 @@ struct row_header {
 #define ROW_IS_FROZEN	0x300U
 /* The flags of an index page, some of which are hints, are in its last bytes. */
 #define INDEX_FLAG_BYTES     4U
-#define BTREE_SPECIAL_BYTES  16U
-#define MAX_BT_CYCLE_ID	     0xFF7F /* of access/nbtree.h */
 #define BRIN_PAGETYPE_REVMAP 0xF092 /* of access/brin_page.h */
+
+/* These are from access/nbtree.h, where the struct is BTPageOpaqueData. */
+struct btree_special {
+	uint32_t previous, next, level;
+	uint16_t flags, cycle_id;
+};
+
+#define MAX_BT_CYCLE_ID		   0xFF7F
+#define BTREE_DELETED_OR_HALF_DEAD 0x14U
 
 static uint16_t
 page_checksum(const uint8_t *page, size_t bytes, uint32_t block)
@@ -286,6 +293,20 @@ mix_bytes(uint64_t hash, const uint8_t *bytes, size_t len)
 	return mix(hash, word);
 }
 
+/* PostgreSQL 13 empties a deleted page in replay only; see its btree_mask(). */
+static bool
+is_live_btree_page(const struct page_format *format, const uint8_t *page,
+    uint16_t special)
+{
+	struct btree_special own;
+
+	if (special + sizeof(own) != format->bytes)
+		return false;
+	memcpy(&own, page + special, sizeof(own));
+	return own.cycle_id <= MAX_BT_CYCLE_ID &&
+	    (own.flags & BTREE_DELETED_OR_HALF_DEAD) == 0;
+}
+
 /* wal_consistency_checking holds replay to these very bytes; see heap_mask(). */
 uint64_t
 page_digest(const struct page_format *format, const uint8_t *page)
@@ -293,16 +314,12 @@ page_digest(const struct page_format *format, const uint8_t *page)
 	struct page_header x;
 	struct line_pointer p;
 	uint64_t digest = 0;
-	uint16_t type;
 	bool is_table;
 
 	memcpy(&x, page, sizeof(x));
-	memcpy(&type, page + format->bytes - sizeof(type), sizeof(type));
 	is_table = x.special == format->bytes;
 	if (!is_valid(format, &x) ||
-	    (!is_table &&
-		(x.special + BTREE_SPECIAL_BYTES != format->bytes ||
-		    type > MAX_BT_CYCLE_ID)))
+	    (!is_table && !is_live_btree_page(format, page, x.special)))
 		return 0;
 	for (size_t at = ITEMS_OFFSET; at + sizeof(p) <= x.lower;
 	     at += sizeof(p)) {

@@ -293,23 +293,17 @@ note_ally(struct bad_page *page)
 
 /*
  * Contents that most nodes have are taken for sound.  They may still be those of one
- * bad page and its clones, so the others are never replaced without a person.  Only
- * a primary that is alone against its standbys hands over.
+ * bad page and its clones, so any other version is disputed.
  */
 static void
-judge_altered(struct bad_page *page, const struct page_round *round)
+judge_altered(struct bad_page *page)
 {
-	const bool is_primary = round->wrote_to.value == UINT64_MAX;
-
 	if (page->twins + page->rivals == 0)
 		return;
 	page->verdict = page->twins >= page->rivals ? PAGE_FILE_ENDED :
 						      PAGE_BAD;
-	shorten_copy(page->ally, sizeof(page->ally),
-	    (is_primary && page->twins == 0 && page->rivals > 1) ||
-		    RULE_OFF("altered-page-disputed") ?
-		"" :
-		page->peer);
+	if (!RULE_OFF("altered-page-disputed"))
+		shorten_copy(page->ally, sizeof(page->ally), page->peer);
 }
 
 /* A node that does not answer still has the page that it was seen to have. */
@@ -351,7 +345,7 @@ page_compare_listed(struct page_record *record, const struct postgres *pg,
 	}
 	for (size_t i = 0; i < record->count; i++)
 		if (record->pages[i].is_altered)
-			judge_altered(&record->pages[i], round);
+			judge_altered(&record->pages[i]);
 		else
 			note_ally(&record->pages[i]);
 }

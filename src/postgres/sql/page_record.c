@@ -521,8 +521,12 @@ report_comparison(const struct page_record *record,
 
 		is_undecided |= page->strikes < PAGE_STRIKES &&
 		    lsn_is_known(page->wanted);
-		comparison->is_disputed |= page->ally[0] != '\0' &&
-		    (!page->is_altered || page->strikes >= PAGE_STRIKES);
+		if (page->ally[0] == '\0' ||
+		    (page->is_altered && page->strikes < PAGE_STRIKES))
+			continue;
+		comparison->is_disputed = true;
+		comparison->may_be_right |= !page->is_altered ||
+		    page->twins > 0 || page->rivals < 2;
 	}
 	for (uint32_t i = 0; i < comparison->count; i++) {
 		comparison->peers[i].has_better &= has_strikes(record,

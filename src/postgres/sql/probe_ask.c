@@ -308,7 +308,8 @@ enum setting {
 	"  FROM pg_show_all_settings() s LEFT JOIN LATERAL (SELECT setting"	\
 	"   FROM pg_show_all_file_settings() WHERE name = s.name"	\
 	"   ORDER BY seqno DESC LIMIT 1) f ON true"			\
-	"  WHERE s.pending_restart"					\
+	/* PostgreSQL 13 keeps the agent's restore_command, to no harm. */ \
+	"  WHERE s.pending_restart AND s.name <> 'restore_command'"	\
 	/* Skip command-line settings and unchanged defaults, because a */ \
 	/* restart would not change them. */				\
 	"   AND s.source <> 'command line' AND (f.setting IS NOT NULL"	\
