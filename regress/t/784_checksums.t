@@ -3,7 +3,7 @@
 #
 # Group: faults
 # Needs: root
-# With --all: new-pgbackrest
+# With: installed new-pgbackrest
 
 use strict;
 use warnings;
