@@ -32,7 +32,7 @@ find_obstacle(const struct assessment *s, const struct decide_input *input,
 static void
 warn_of_next(struct assessment *s, const struct decide_input *input)
 {
-	static const char *const times[] = { [CHECKSUMS_NOW] = "soon",
+	static const char *const times[] = { [CHECKSUMS_NOW] = "once the cluster is healthy",
 		[CHECKSUMS_IN_WINDOW] = "in the maintenance window",
 		[CHECKSUMS_ON_SCHEDULE] =
 		    "at verify_schedule, after a day's "
