@@ -277,20 +277,21 @@ mix(uint64_t hash, uint64_t word)
 	return hash ^ hash >> 32;
 }
 
-/* Every page of a read passes through here, so this takes eight bytes at a time. */
+/* Every row of a read passes through here, so only Fletcher's two sums are mixed. */
 static uint64_t
 mix_bytes(uint64_t hash, const uint8_t *bytes, size_t len)
 {
-	uint64_t word;
+	uint64_t word, sum = 0, sums = 0;
 
 	for (; len >= sizeof(word);
 	     len -= sizeof(word), bytes += sizeof(word)) {
 		memcpy(&word, bytes, sizeof(word));
-		hash = mix(hash, word);
+		sum += word;
+		sums += sum;
 	}
 	for (word = 0; len > 0; len--)
 		word = word << 8 | *bytes++;
-	return mix(hash, word);
+	return mix(mix(mix(hash, sum), sums), word);
 }
 
 /* PostgreSQL 13 empties a deleted page in replay only; see its btree_mask(). */
