@@ -2,7 +2,7 @@
 # nodes with and without them can be rewound, cloned and backed up meanwhile.
 #
 # Group: faults
-# Needs: root
+# Needs: root pgbackrest
 # With: installed new-pgbackrest
 
 use strict;
