@@ -32,7 +32,8 @@ find_obstacle(const struct assessment *s, const struct decide_input *input,
 static void
 warn_of_next(struct assessment *s, const struct decide_input *input)
 {
-	static const char *const times[] = { [CHECKSUMS_NOW] = "once the cluster is healthy",
+	static const char *const times[] = {
+		[CHECKSUMS_NOW] = "once the cluster is healthy",
 		[CHECKSUMS_IN_WINDOW] = "in the maintenance window",
 		[CHECKSUMS_ON_SCHEDULE] =
 		    "at verify_schedule, after a day's "
@@ -40,7 +41,8 @@ warn_of_next(struct assessment *s, const struct decide_input *input)
 		[CHECKSUMS_WITH_CONSENT] =
 		    "only in a maintenance window or by "
 		    "command, because commits lose a "
-		    "standby meanwhile" };
+		    "standby meanwhile"
+	};
 	const char *name = s->subject->name;
 	const enum checksum_time time = checksum_time_of(s->state,
 	    s->subject->id);
