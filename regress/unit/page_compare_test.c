@@ -116,6 +116,39 @@ test_digest(void)
 	ok(page_digest(&format, page) == 0, "... but not on a deleted page");
 }
 
+/* Returns how many single bits of a row's data the list's digest does not show. */
+static int
+count_missed_bits(unsigned len)
+{
+	const struct line_pointer pointer = { BYTES - 64, 1, len & 63U };
+	const uint16_t upper = BYTES - 64;
+	uint8_t page[BYTES];
+	uint16_t digest;
+	int missed = 0;
+
+	make_page(page, 1, true);
+	memcpy(page + offsetof(struct page_header, upper), &upper,
+	    sizeof(upper));
+	memcpy(page + ITEMS_OFFSET, &pointer, sizeof(pointer));
+	digest = (uint16_t)page_digest(&format, page);
+	for (size_t bit = 8 * ROW_DATA_OFFSET; bit < 8UL * len; bit++) {
+		page[upper + bit / 8] ^= 1U << bit % 8;
+		missed += (uint16_t)page_digest(&format, page) == digest;
+		page[upper + bit / 8] ^= 1U << bit % 8;
+	}
+	return missed;
+}
+
+static void
+test_every_bit(void)
+{
+	int missed = 0;
+
+	for (unsigned len = 24; len < 48; len++)
+		missed += count_missed_bits(len);
+	is_int(missed, 0, "the list shows any bit of a row of any length");
+}
+
 static void
 test_altered(void)
 {
@@ -461,6 +494,7 @@ main(void)
 	test_overwritten();
 	test_failure();
 	test_digest();
+	test_every_bit();
 	test_altered();
 	test_no_damage();
 	test_dispute();

@@ -336,7 +336,8 @@ page_digest(const struct page_format *format, const uint8_t *page)
 		digest += mix_bytes(mix(at << 16 | p.len, (uint64_t)xmin << 32),
 		    page + p.offset + skipped, p.len - skipped);
 	}
-	return digest;
+	/* The list keeps 16 bits, which must depend on all the others. */
+	return mix(mix(digest, 0), 0);
 }
 
 /* A row keeps its number and its xmin, and an index entry mostly its place. */
