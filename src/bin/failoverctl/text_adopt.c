@@ -195,7 +195,10 @@ text_adopt_preview(FILE *out, const char *node, json_t *previews, bool primary,
 		if (!primary)
 			fputs(
 			    "  this standby's inactive copies of the primary's "
-			    "replication slots are dropped\n",
+			    "replication slots are dropped\n"
+			    "  its data checksums are turned off if the "
+			    "primary "
+			    "has none, unless add_checksums is off\n",
 			    out);
 		return;
 	}
