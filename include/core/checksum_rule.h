@@ -28,6 +28,8 @@ enum checksum_time {
 uint8_t checksum_state_of(const struct decide_input *input, uint32_t member_id);
 /* Returns true if every agent copes with nodes that differ in checksums. */
 bool checksum_agents_are_ready(const struct decide_input *input);
+/* Returns true if a clone may come from this standby without being asked to. */
+bool checksum_allows_clone(const struct report *standby);
 /* Returns true if commits keep enough standbys while the member gets them. */
 bool checksum_can_spare(const struct state *state, uint32_t member_id);
 /* Returns the member that is next, or 0 if none is, or if that is not known. */

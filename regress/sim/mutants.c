@@ -374,6 +374,8 @@ static const struct {
 	    "checksums_test" },
 	{ "checksums-primary-last", "the standbys get checksums before the primary",
 	    "checksum_rule_test" },
+	{ "checksums-clone-source", "a standby without them is not cloned unasked",
+	    "checksum_rule_test" },
 	{ "checksums-spare-standby", "the last standby is not stopped for them unasked",
 	    "checksum_rule_test" },
 	{ "checksums-give-way", "a standby that commits need is started again",

@@ -82,6 +82,7 @@ subtest 'a new copy has checksums from the start' => sub {
 	$t->done('the cluster is paused', 'pause');
 	$t->done('checksums are wanted', qw(config set add_checksums=auto));
 	clone('n3');
+	like(slurp($t->node('n3')->state_dir . '/failoverd.log'), qr/copying from n1/, 'no standby without them is the source');
 	is(checksums(qw(n1 n2 n3)), 'off off on', 'unless they were turned off');
 	is($t->sql('n3', $rows), $expected, 'it has every row');
 	like($t->wait_finding('no_checksums', 'n2')->{text}, qr/because the cluster is paused/, 'status says what n2 waits for');

@@ -192,6 +192,15 @@ test_job(void)
 	    "any other job takes its place");
 }
 
+static void
+test_clone_source(void)
+{
+	begin(3, "2");
+	ok(!checksum_allows_clone(report_of(2)),
+	    "a standby without checksums is no source for a clone");
+	ok(checksum_allows_clone(report_of(3)), "one with them is");
+}
+
 int
 main(void)
 {
@@ -202,5 +211,6 @@ main(void)
 	test_times();
 	test_job();
 	test_hand_back();
+	test_clone_source();
 	return done_testing();
 }

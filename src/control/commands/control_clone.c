@@ -10,6 +10,7 @@
 
 #include "../control_forecast.h"
 #include "control_sites.h"
+#include "core/checksum_rule.h"
 #include "core/corruption.h"
 #include "core/node_commands.h"
 #include "core/liveness.h"
@@ -119,6 +120,7 @@ close_standby(const struct request *r, const char *site)
 		    (site[0] != '\0' && !site_has(site, m)) ||
 		    !report->receiver_streaming || report->leaving ||
 		    corruption_is_reported(report) ||
+		    !checksum_allows_clone(report) ||
 		    report->replay_lsn.value + CLOSE_BYTES <
 			primary->report.flush_lsn.value ||
 		    report->replay_lsn.value <= best_lsn.value)

@@ -32,6 +32,14 @@ checksum_agents_are_ready(const struct decide_input *input)
 	return true;
 }
 
+/* An unnoticed bad page and its clone would outvote a sound primary. */
+bool
+checksum_allows_clone(const struct report *standby)
+{
+	return standby->more.checksums.state != CHECKSUMS_OFF ||
+	    RULE_OFF("checksums-clone-source");
+}
+
 uint32_t
 checksum_next_node(const struct decide_input *input)
 {
