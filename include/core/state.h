@@ -243,6 +243,8 @@ const struct cover *state_cover(const struct state *state);
 const struct job *state_job(const struct state *state, uint32_t id);
 /* Under way, of that kind or (0) of any: one that waits for its time is not. */
 const struct job *state_running_job(const struct state *state, int kind);
+/* Returns the running job, unless it adds checksums and so gives way. */
+const struct job *state_blocking_job(const struct state *state);
 uint32_t state_data_members(const struct state *state);
 /* Does a promotion wait until the old lease is clear at a majority? */
 bool	state_waits_for_lease(const struct state *state);

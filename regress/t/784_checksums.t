@@ -95,8 +95,9 @@ subtest 'a switchover does not wait for a standby that gets them' => sub {
 	$point->wait_reached;
 	ok(defined $t->psql('n1', 'CREATE TABLE meanwhile ()', 20), 'commits go on');
 	like($t->ctl_text('status'), qr/n2 is stopped while it gets data checksums/, 'status shows the job');
+	$t->done('the primary could enter maintenance', qw(maintenance n1 on --dry-run));
 	$t->done('a switchover takes its place', qw(switchover n3 --yes));
-	like($t->ctl_text('jobs'), qr/has given way to another job/, 'and the job says so');
+	like($t->ctl_text('jobs'), qr/has given way to other work/, 'and the job says so');
 	$t->done('no other job is to follow', qw(config set add_checksums=off));
 	$point->release;
 	ok($t->wait_healthy, 'n2 streams again');

@@ -160,6 +160,8 @@ ends_because(const char *cause)
 static void
 test_job(void)
 {
+	struct hindrance hindrance;
+	struct command command;
 	struct order order;
 
 	begin_job();
@@ -190,6 +192,14 @@ test_job(void)
 	ok(start_job(JOB_SWITCHOVER, JOB_STEP_PREPARE, 3, false) &&
 		state_running_job(&w.state, JOB_RESTART) == NULL,
 	    "any other job takes its place");
+
+	begin_job();
+	checksums(1)->state = CHECKSUMS_OFF;
+	say_all();
+	ok(handover_may_give(&w.input, member_of(2), false, &command,
+	       &hindrance) &&
+		apply(&command) && state_running_job(&w.state, 0) == NULL,
+	    "... as does a hand-back");
 }
 
 static void

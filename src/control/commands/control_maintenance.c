@@ -122,7 +122,7 @@ maintenance_ended(struct request *r)
 static bool
 may_hand_over(struct request *r, const struct member *member)
 {
-	const struct job *job = state_running_job(&r->local->state, 0);
+	const struct job *job = state_blocking_job(&r->local->state);
 	struct decide_input input;
 
 	coordinator_input(r->coordinator, &input);

@@ -63,7 +63,7 @@ is_free(const struct state *state, const struct member *member,
     struct hindrance *h)
 {
 	const struct member *moving = state_handed_over(state);
-	const struct job *job = state_running_job(state, 0);
+	const struct job *job = state_blocking_job(state);
 
 	if (member->kept)
 		return hinder(h, false, "Finish the upgrade first.", "",

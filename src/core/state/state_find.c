@@ -115,6 +115,14 @@ state_running_job(const struct state *state, int kind)
 	return NULL;
 }
 
+const struct job *
+state_blocking_job(const struct state *state)
+{
+	const struct job *job = state_running_job(state, 0);
+
+	return job != NULL && job->primary == RESTART_CHECKSUMS ? NULL : job;
+}
+
 bool
 state_waits_for_lease(const struct state *state)
 {

@@ -38,6 +38,7 @@ void	state_count_clone(struct member *member, int64_t now_us);
 /* Fails the member's clone job, if one is running. */
 void	state_end_clone(struct state *state, uint32_t member_id, uint64_t index,
 	    const char *text);
+void	state_end_checksum_job(struct state *state, uint64_t index);
 /* state_archived.c */
 void	state_archive_command_changed(struct state *state);
 bool	state_archived_is_sound(const struct archived *archived);

@@ -24,6 +24,16 @@ end_job(struct job *job, uint8_t status, uint64_t index, const char *text)
 }
 
 void
+state_end_checksum_job(struct state *state, uint64_t index)
+{
+	for (uint32_t i = 0; i < state->job_count; i++)
+		if (state->jobs[i].status == JOB_RUNNING &&
+		    state->jobs[i].primary == RESTART_CHECKSUMS)
+			end_job(&state->jobs[i], JOB_FAILED, index,
+			    "adding data checksums has given way to other work");
+}
+
+void
 state_end_clone(struct state *state, uint32_t member_id, uint64_t index,
     const char *text)
 {
@@ -185,12 +195,9 @@ state_apply_job_start(struct state *state, const struct command *command,
 	if (hindrance != NULL)
 		return state_ignored(why, "%s%s%s", command->u.job.name,
 		    command->u.job.name[0] != '\0' ? ": " : "", hindrance);
+	state_end_checksum_job(state, index);
 	for (i = 0; i < state->job_count; i++) {
 		other = &state->jobs[i];
-		if (other->status == JOB_RUNNING &&
-		    other->primary == RESTART_CHECKSUMS)
-			end_job(other, JOB_FAILED, index,
-			    "adding data checksums has given way to another job");
 		if (other->status != JOB_RUNNING || !job_switches(other) ||
 		    other->step == JOB_STEP_AT)
 			continue;

@@ -328,6 +328,7 @@ state_apply_handover(struct state *state, const struct command *command,
 		shorten_copy(watch->outcome, sizeof(watch->outcome),
 		    command->why);
 	}
+	state_end_checksum_job(state, index);
 	change_member(state, member, command, index);
 	state->version++;
 	return true;
