@@ -26,6 +26,8 @@ enum checksum_time {
 
 /* Returns the enum checksum_state that the member has last reported. */
 uint8_t checksum_state_of(const struct decide_input *input, uint32_t member_id);
+/* Returns CHECKSUMS_OFF if a data node lacks them, and CHECKSUMS_ON if none does. */
+uint8_t checksum_state_of_all(const struct decide_input *input);
 /* Returns true if every agent copes with nodes that differ in checksums. */
 bool checksum_agents_are_ready(const struct decide_input *input);
 /* Returns true if a clone may come from this standby without being asked to. */

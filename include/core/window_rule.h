@@ -46,9 +46,8 @@ struct window_record {
 	/* The last turn whose work has failed. */
 	int64_t failed_member_id, failed_ticket;
 	struct {
-		int64_t
-		    of_primary; /* enum checksum_state, once all agents tell */
-		int64_t announced_s;   /* when its switchover was announced */
+		int64_t of_all;	       /* see checksum_state_of_all() */
+		int64_t announced_s;   /* when the switchover was announced */
 		int64_t step, begun_s; /* the last step */
 	} checksums;
 	char stopped[TEXT_MAX_LEN + 1]; /* why the round has stopped, or "" */

@@ -376,6 +376,8 @@ static const struct {
 	    "checksum_rule_test" },
 	{ "checksums-clone-source", "a standby without them is not cloned unasked",
 	    "checksum_rule_test" },
+	{ "checksums-not-mixed", "nodes that are handed back do not differ in them",
+	    "checksum_rule_test" },
 	{ "checksums-spare-standby", "the last standby is not stopped for them unasked",
 	    "checksum_rule_test" },
 	{ "checksums-give-way", "a standby that commits need is started again",

@@ -236,6 +236,8 @@ subtest 'back to Patroni, with another primary' => sub {
 	$page->type('Back to Patroni');
 	$page->says('n3', qr/^0: sales: observed, run by Patroni. Primary n1/, 'observed');
 	Managed::streaming($lan, $n1, 2);
+	like(join(' ', map { $_->sql('SHOW data_checksums') } @nodes), qr/^(on|off) \1 \1$/,
+	    'no node keeps checksums that another lacks');
 	is(Managed::leader($n2), 'n1', 'Patroni has taken the roles as they are');
 	unlike($page->snapshot($_, 1), qr/failoverd/, 'nothing of ours on ' . $_->name)
 	    for @nodes;

@@ -112,7 +112,7 @@ subtest 'from watching, with the slot of a backup tool' => sub {
 	$lan->await(sub { $n2->sql('SELECT bool_or(active) FROM pg_replication_slots')
 	    eq 't' }, 30, 'the tool on n2');
 
-	like(said('n1', 'failoverctl adopt --undo n3 --dry-run'), qr/^0: .*slots are dropped.*checksums are turned off/s,
+	like(said('n1', 'failoverctl adopt --undo n3 --dry-run'), qr/^0: .*checksums are turned off.*slots are dropped/s,
 	    'the plan says what a standby loses');
 	$n1->postgres_ok('failoverctl --yes adopt --undo n3');
 	is(slots_after_check($n3), 'own', 'n3 drops the copy, and gets no new one');

@@ -57,12 +57,12 @@ step_at(int64_t time_s)
 }
 
 static int64_t
-of_primary(void)
+of_all(void)
 {
 	struct window_record record;
 
 	window_read_record(&w.state, &record);
-	return record.checksums.of_primary;
+	return record.checksums.of_all;
 }
 
 static void
@@ -72,11 +72,21 @@ test_hand_back(void)
 	struct command command;
 
 	begin(3, "2");
-	say_all();
+	step_at(0);
+	ok(of_all() == CHECKSUMS_OFF &&
+		handover_may_give(&w.input, member_of(2), false, &command,
+		    &hindrance),
+	    "while one node lacks checksums, all are handed back without");
+	checksums(2)->state = CHECKSUMS_UNKNOWN;
+	step_at(0);
+	is_int(of_all(), CHECKSUMS_OFF, "... also if that node is down");
+	checksums(2)->state = CHECKSUMS_OFF;
+	settings.add_checksums = ADD_CHECKSUMS_OFF;
+	step_at(0);
 	ok(!handover_may_give(&w.input, member_of(2), false, &command,
 	       &hindrance) &&
 		strstr(hindrance.text, "pg_rewind") != NULL,
-	    "a standby that lacks the primary's checksums is not handed back");
+	    "... or not at all, if failoverd is to leave checksums alone");
 }
 
 static void
@@ -85,11 +95,10 @@ test_order(void)
 	begin(3, "123");
 	checksums(3)->state = CHECKSUMS_UNREPORTED;
 	is_int(step_at(0), 0, "nothing begins while an agent is old");
-	is_int(of_primary(), CHECKSUMS_UNREPORTED,
-	    "... and no clone gets them");
+	is_int(of_all(), CHECKSUMS_UNREPORTED, "... and no clone gets them");
 	checksums(3)->state = CHECKSUMS_OFF;
 	is_int(step_at(0), 2, "a standby is first");
-	is_int(of_primary(), CHECKSUMS_OFF, "all nodes know of the primary");
+	is_int(of_all(), CHECKSUMS_OFF, "all nodes know that one lacks them");
 	is_int(step_at(60), 0, "a step that has not helped is not repeated");
 	is_int(step_at(HOUR), 2, "... for an hour");
 	shorten_copy(checksums(2)->error, sizeof(checksums(2)->error), "bad");

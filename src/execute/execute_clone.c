@@ -301,7 +301,7 @@ may_add_checksums(const struct state *state)
 	window_read_record(state, &record);
 	return state->settings.add_checksums != ADD_CHECKSUMS_OFF &&
 	    state_watched_members(state) == 0 &&
-	    record.checksums.of_primary != CHECKSUMS_UNREPORTED;
+	    record.checksums.of_all != CHECKSUMS_UNREPORTED;
 }
 
 void

@@ -198,8 +198,8 @@ move(struct execute *ex, enum task_kind kind, const char *name)
 	work->keeps_certificate =
 	    server_ca_was_asked_for(&ex->local->state.settings);
 	window_read_record(&ex->local->state, &record);
-	work->drops_checksums = !work->leads &&
-	    record.checksums.of_primary == CHECKSUMS_OFF &&
+	work->drops_checksums = !ex->local->state.watch.failed &&
+	    record.checksums.of_all == CHECKSUMS_OFF &&
 	    ex->local->state.settings.add_checksums != ADD_CHECKSUMS_OFF;
 	work->work.outlasts_order = true;
 	adopt_fill_servers(ex, &work->servers);

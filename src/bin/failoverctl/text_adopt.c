@@ -190,15 +190,14 @@ text_adopt_preview(FILE *out, const char *node, json_t *previews, bool primary,
 		    primary ? "writes" : "reads on that node");
 		fputs(
 		    "  any setting that PostgreSQL now needs to start is added "
-		    "to postgresql.auto.conf and logged\n",
+		    "to postgresql.auto.conf and logged\n"
+		    "  its data checksums are turned off if another node has "
+		    "none, unless add_checksums is off\n",
 		    out);
 		if (!primary)
 			fputs(
 			    "  this standby's inactive copies of the primary's "
-			    "replication slots are dropped\n"
-			    "  its data checksums are turned off if the "
-			    "primary "
-			    "has none, unless add_checksums is off\n",
+			    "replication slots are dropped\n",
 			    out);
 		return;
 	}

@@ -22,6 +22,23 @@ checksum_state_of(const struct decide_input *input, uint32_t member_id)
 				 CHECKSUMS_UNREPORTED;
 }
 
+uint8_t
+checksum_state_of_all(const struct decide_input *input)
+{
+	uint8_t all = CHECKSUMS_ON;
+
+	for (uint32_t i = 0; i < input->state->member_count; i++) {
+		const struct member *member = &input->state->members[i];
+		const uint8_t own = checksum_state_of(input, member->id);
+
+		if (own == CHECKSUMS_OFF && !RULE_OFF("checksums-not-mixed"))
+			return CHECKSUMS_OFF;
+		if (member->has_data && own != CHECKSUMS_ON)
+			all = CHECKSUMS_UNKNOWN;
+	}
+	return all;
+}
+
 bool
 checksum_agents_are_ready(const struct decide_input *input)
 {

@@ -271,7 +271,7 @@ managed_standby(const struct state *state, const struct member *but,
 	return found;
 }
 
-/* A standby gives up checksums that the primary lacks, if failoverd adds them. */
+/* A node gives up checksums that another lacks, if failoverd adds them. */
 static bool
 would_mix_checksums(const struct decide_input *in, const struct member *member)
 {
@@ -279,9 +279,9 @@ would_mix_checksums(const struct decide_input *in, const struct member *member)
 	const uint8_t primary = checksum_state_of(in,
 	    state_reign(in->state)->primary_id);
 
-	return (own == CHECKSUMS_OFF && primary == CHECKSUMS_ON) ||
-	    (own == CHECKSUMS_ON && primary == CHECKSUMS_OFF &&
-		in->state->settings.add_checksums == ADD_CHECKSUMS_OFF);
+	return own >= CHECKSUMS_OFF && primary >= CHECKSUMS_OFF &&
+	    own != primary &&
+	    in->state->settings.add_checksums == ADD_CHECKSUMS_OFF;
 }
 
 bool
@@ -318,7 +318,7 @@ handover_may_give(const struct decide_input *in, const struct member *member,
 		    first_primary(state), state_reign(state)->name);
 	if (!force && would_mix_checksums(in, member))
 		return hinder(h, false,
-		    "Run failoverctl config set add_checksums=at_once first, "
+		    "Run failoverctl config set add_checksums=auto first, "
 		    "or add --force and never rewind one from the other.",
 		    "",
 		    "only one of %s and the primary has data checksums, so "

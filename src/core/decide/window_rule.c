@@ -247,17 +247,16 @@ go_on_with_round(struct window_round *r)
 
 /* Only the coordinator gets reports, but a clone and a hand-back depend on this. */
 static bool
-note_primary_checksums(struct window_round *r)
+note_checksums(struct window_round *r)
 {
-	const uint8_t state = checksum_state_of(r->f.in,
-	    r->f.reign->primary_id);
+	const uint8_t state = checksum_state_of_all(r->f.in);
 
 	if (state <= CHECKSUMS_UNKNOWN || r->f.phase != REIGN_OPEN ||
 	    r->f.state->level < LEVEL_RECOVERY ||
-	    r->record.checksums.of_primary == state ||
+	    r->record.checksums.of_all == state ||
 	    !checksum_agents_are_ready(r->f.in))
 		return false;
-	r->record.checksums.of_primary = state;
+	r->record.checksums.of_all = state;
 	r->record.checksums.announced_s = 0;
 	return store(r, "%s", "");
 }
@@ -311,7 +310,7 @@ window_decide(const struct decide_input *input,
 	move->command.time_us = input->time_us;
 	decide_gather_facts(input, &r.f);
 	window_read_record(input->state, &r.record);
-	if (r.f.reign == NULL || note_primary_checksums(&r))
+	if (r.f.reign == NULL || note_checksums(&r))
 		return;
 	if (r.record.turn.member_id != 0) {
 		(void)follow_turn(&r);

@@ -210,7 +210,7 @@ may_start(const struct postgres *pg, const struct give_work *give)
 }
 
 /*
- * pg_rewind takes pg_control from its source.  A former primary without checksums
+ * pg_rewind takes pg_control from its source.  Another node without checksums
  * would be unreadable after a rewind from this node.
  */
 static int
@@ -223,7 +223,7 @@ drop_checksums(const struct postgres *pg, char *errmsg)
 	if (!control.checksums)
 		return 0;
 	log_warning("act",
-	    "turning data checksums off, because the primary has none");
+	    "turning data checksums off, because another node has none");
 	return control_file_store_checksums(pg->data_dir, false, errmsg);
 }
 
