@@ -164,6 +164,8 @@ subtest 'adopted, while coordinators are killed' => sub {
 	my $before = $n2->sql($timeline) // die;
 	my %started;
 
+	# Adding checksums would restart the standbys.
+	$n2->postgres_ok('failoverctl config set add_checksums=off');
 	# The coordinator is killed when the order to adopt a node is committed,
 	# and again when the node has been adopted.
 	$page->type('From Patroni', @swapped, adopting => sub {
@@ -228,7 +230,10 @@ subtest 'Patroni comes back' => sub {
 };
 
 subtest 'back to Patroni, with another primary' => sub {
-	$lan->healthy($n3);
+	$n3->postgres_ok('failoverctl config set add_checksums=auto');
+	$lan->await(sub { ($_->sql('SHOW data_checksums') // '') eq 'on' }, 180,
+	    "checksums on $_->{name}") for $n1, $n3;
+	$page->says('n3', qr/^0: sales: healthy(?!.*job \d+ is running)/, 'only the primary lacks checksums');
 	$n2->postgres_ok('kill -9 $(head -n 1 ' . "$dir/postmaster.pid)");
 	$page->says('n3', qr/^0: sales: healthy. Primary n1/, 'we have failed over');
 	like(said('n1', 'failoverctl --yes adopt --undo n1'),
