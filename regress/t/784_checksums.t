@@ -174,8 +174,14 @@ subtest 'every node gets them, with one switchover' => sub {
 	$t->done('the operator wants that', qw(config set add_checksums=at_once));
 	ok($t->wait_until(sub { $t->ctl_text('status') =~ /would lose .*cache/ }, 60, 'the refusal'),
 	    'an unlogged table holds it back');
+	my $point = StopPoint->on_node($t->node('n2'), 'checksums-written');
+
 	$t->sql('n2', 'DROP TABLE cache');
-	ok(has_event(qr/n2 now has data checksums/), 'until it is gone');
+	$point->wait_reached;
+	$t->done('a backup does not wait for a standby that gets them', qw(backup --timeout 120));
+	$t->done('and it restores', qw(backup test --timeout 120));
+	$point->release;
+	ok(has_event(qr/n2 now has data checksums/), 'the former primary gets them');
 	ok($t->wait_no_finding('no_checksums') && $t->wait_healthy, 'the cluster is healthy');
 	is($t->agreed->{epoch}, $epoch + 1, 'after one switchover');
 	$ledger->stop;

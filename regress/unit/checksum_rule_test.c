@@ -191,6 +191,10 @@ test_job(void)
 	ok(ends_because("needs the node"), "... also by a new setting");
 
 	begin_job();
+	w.state.members[0].maintenance_us = INT64_MAX;
+	ok(ends_because("needs the node"), "... or if the primary is to leave");
+
+	begin_job();
 	report_of(2)->order_index = w.state.jobs[0].step_index;
 	report_of(2)->order_result = ORDER_FAILED;
 	shorten_copy(checksums(2)->error, sizeof(checksums(2)->error), "bad");

@@ -229,6 +229,33 @@ test_giving_way(void)
 }
 
 static void
+test_beside_checksums(void)
+{
+	struct command start = command_of(CMD_JOB_START);
+	uint32_t usual;
+
+	set_repository("/mnt/backups");
+	usual = run()->source_id;
+	end(BACKUP_JOB_DONE);
+	start.based_on = 0;
+	start.u.job = (struct job){ .kind = JOB_RESTART,
+		.step = JOB_STEP_DOWN,
+		.primary = RESTART_CHECKSUMS,
+		.member_id = usual,
+		.left_count = 1,
+		.left = { usual } };
+	apply(&start);
+	view_see_steps(&w.view, &w.state, w.now);
+	say_all();
+	while (wanted() == CMD_SYNC_BEGIN && carry_out(CMD_SYNC_BEGIN))
+		sync_done();
+	want(BACKUP_JOB_FULL);
+	ok(begun_next() == BACKUP_JOB_FULL && run()->source_id != usual &&
+		state_running_job(&w.state, JOB_RESTART) != NULL,
+	    "while a standby gets checksums, another node is backed up");
+}
+
+static void
 test_two_repositories(void)
 {
 	struct repository *second = &w.state.repositories[1];
@@ -299,6 +326,7 @@ main(void)
 	test_failures();
 	test_first_test();
 	test_giving_way();
+	test_beside_checksums();
 	test_two_repositories();
 	test_corrupt_pages();
 	test_reported_pages();

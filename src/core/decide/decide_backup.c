@@ -43,6 +43,7 @@ is_fit(const struct facts *f, const struct member *member)
 	    !member->leaving && member->maintenance_us == 0 &&
 	    member->apply_delay_ms == 0 && member->reclone == 0 &&
 	    !member->lagging && member->id != f->reign->primary_id &&
+	    (f->restart == NULL || f->restart->member_id != member->id) &&
 	    is_reporting(f, member->id) && hearing->report.receiver_streaming &&
 	    !damage_is_reported(&hearing->report) &&
 	    hearing->report.timeline == f->reign->timeline &&
@@ -374,7 +375,9 @@ decide_backup(const struct facts *f, struct decision *d, struct trace *trace)
 		    BACKUP_JOB_NONE) {
 			if (check_running_job(f, d, i))
 				return true;
-		} else if (f->restart == NULL && f->job == NULL &&
+		} else if (f->job == NULL &&
+		    (f->restart == NULL ||
+			f->restart->primary == RESTART_CHECKSUMS) &&
 		    start_job(f, d, i, trace))
 			return true;
 	}
