@@ -34,6 +34,8 @@ struct file_evidence {
 	/* Files were copied with their times, or got another owner or mode. */
 	bool has_touched_file;
 	bool has_untouched_neighbor; /* on the same file system as those */
+	/* Only some files of a file system were touched, whatever its directories. */
+	bool has_hidden_change;
 };
 
 enum doubt_kind doubt_judge(const struct file_evidence *evidence);

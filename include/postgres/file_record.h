@@ -10,8 +10,8 @@
  * digest of the files, which depends on no clock.
  *
  * Times cannot show a write that a disk has lost, so a power cut leaves
- * MARKER_UNPROVED, as do changed files that are accepted.  The nodes then compare
- * their pages; see page_record.h.
+ * MARKER_UNPROVED, as do a move of all files and changed files that are accepted.
+ * The nodes then compare their pages; see page_record.h.
  *
  * Files without a record are trusted.  All functions block, and return -1 with
  * errmsg on failure.  [worker]

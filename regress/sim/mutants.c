@@ -338,6 +338,8 @@ static const struct {
 	    "file_record_test" },
 	{ "older-disk-noticed", "... and no disk may be from before a checkpoint",
 	    "file_record_test" },
+	{ "kept-time-noticed", "... and no file may be changed with its time kept",
+	    "file_record_test" },
 	{ "run-by-hand-noticed", "... nor may another program have run there",
 	    "file_record_test" },
 	{ "doubted-stays-down", "a node in doubt does not start",

@@ -114,8 +114,7 @@ run_server(enum ending ending)
 	}
 	must(chdir(top));
 	/* A file whose two times are close together counts as written. */
-	if (ending != STOPPED)
-		await_file_time(now_ns() + SECOND / 10);
+	await_file_time(now_ns() + SECOND / 10);
 	set_alive(now_ns(), ending != POWER_CUT);
 	if (ending != POWER_CUT)
 		must(!file_record_examine(&pg, FILES_ONLY_RECORD, &verdict));
@@ -156,6 +155,12 @@ static const struct {
 	    DOUBT_NONE, DOUBT_TOUCHED },
 	{ "an older file, copied in place", "cp -p copy/data/base/5/16384 data/base/5",
 	    DOUBT_CHANGED, DOUBT_CHANGED },
+	{ "a write that keeps the size and the time",
+	    "cp -p data/base/5/16384 good && printf x | dd of=data/base/5/16384 "
+	    "conv=notrunc status=none && touch -r good data/base/5/16384",
+	    DOUBT_CHANGED, DOUBT_CHANGED },
+	{ "hard links to all files", "cp -al data space copy/data/base",
+	    DOUBT_NONE, DOUBT_CHANGED },
 	{ "an older directory", "rm -r data/base/5 && cp -a copy/data/base/5 data/base",
 	    DOUBT_CHANGED, DOUBT_CHANGED },
 	{ "an older tablespace", "rm -r space && mv copy/space .",
@@ -234,11 +239,11 @@ static void
 test_life_of_doubt(void)
 {
 	run_server(STOPPED);
-	shell("mv data/base/5/1259 copy/1259");
-	is_int(examine(), DOUBT_CHANGED, "a file is removed");
+	shell("mv data/base/5 copy/5");
+	is_int(examine(), DOUBT_CHANGED, "a directory is removed");
 	is_int(examine(), DOUBT_CHANGED, "... which a second look finds too");
-	shell("mv copy/1259 data/base/5");
-	is_int(examine(), DOUBT_NONE, "the doubt ends when the file is back");
+	shell("mv copy/5 data/base");
+	is_int(examine(), DOUBT_NONE, "the doubt ends when it is back");
 
 	shell("rm data/pg_xact/0000");
 	examine();
@@ -260,6 +265,19 @@ test_life_of_doubt(void)
 	shell("rm -r state/markers && ln -s markers state/markers");
 	ok(examine() == DOUBT_NONE && verdict.is_unreadable,
 	    "a record that cannot be read is awaited");
+}
+
+static void
+test_moved(void)
+{
+	run_server(STOPPED);
+	examine();
+	is_int(marker_exists(pg.state_dir, MARKER_UNPROVED, errmsg), 0,
+	    "a clean stop is no cause to compare the pages");
+	shell("cp -a data new && rm -r data && mv new data");
+	examine();
+	is_int(marker_exists(pg.state_dir, MARKER_UNPROVED, errmsg), 1,
+	    "a move of all files is, because it could hide a change");
 }
 
 static void
@@ -320,6 +338,7 @@ main(void)
 	test_changes();
 	test_times();
 	test_life_of_doubt();
+	test_moved();
 	test_temporary_tablespace();
 	test_running();
 	(void)entry_remove(top, errmsg);

@@ -16,8 +16,13 @@ doubt_judge(const struct file_evidence *e)
 	const bool is_older = e->has_older_directory &&
 	    !RULE_OFF("older-disk-noticed");
 
+	/* A program can put a file's modification time back, but not its ctime. */
 	if (e->is_as_listed)
-		return is_older ? DOUBT_CHANGED : DOUBT_NONE;
+		return is_older ||
+			(e->has_hidden_change &&
+			    !RULE_OFF("kept-time-noticed")) ?
+		    DOUBT_CHANGED :
+		    DOUBT_NONE;
 	if (e->has_other_control && !RULE_OFF("run-by-hand-noticed"))
 		return DOUBT_RUN;
 	if (is_older || e->has_written_file ||

@@ -393,6 +393,7 @@ examine_disk(struct examination *exam, const char *name, char *errmsg)
 	survey->now_ns = plus(clock_ns(CLOCK_REALTIME) + KILLED_SLACK_NS,
 	    ahead_ns);
 	survey->has_touched = survey->has_untouched = false;
+	survey->files = survey->touched_files = 0;
 	/* A tablespace for temporary files may be made anew at every boot. */
 	survey->ignores_directories = text_starts(name, "pg_tblspc/") &&
 	    !tablespace_disks_is_needed(exam->pg, name);
@@ -417,6 +418,8 @@ examine_disk(struct examination *exam, const char *name, char *errmsg)
 	evidence->has_touched_file |= survey->has_touched;
 	evidence->has_untouched_neighbor |= survey->has_touched &&
 	    survey->has_untouched;
+	evidence->has_hidden_change |= survey->touched_files > 0 &&
+	    survey->touched_files < survey->files;
 	return 0;
 }
 
@@ -586,8 +589,9 @@ examine(struct examination *exam, enum file_scrutiny scrutiny,
 		describe(exam, &control, verdict);
 		return 0;
 	}
-	if (!exam->evidence.was_listed && !exam->end_was_seen &&
-	    !control.shut_down)
+	if (exam->evidence.has_touched_file ||
+	    (!exam->evidence.was_listed && !exam->end_was_seen &&
+		!control.shut_down))
 		note_unproved(pg->state_dir);
 	if (!exam->evidence.is_as_listed)
 		store_digest(exam, &control);

@@ -59,6 +59,8 @@ note_times(struct file_survey *survey, const char *name, const struct stat *st,
 
 	survey->has_written |= is_written;
 	survey->has_touched |= is_touched;
+	survey->files += !S_ISDIR(st->st_mode);
+	survey->touched_files += !S_ISDIR(st->st_mode) && is_touched;
 	survey->has_untouched |= changed_ns <= survey->touched_after_ns;
 	if ((is_written || is_touched) && changed_ns >= survey->newest_ns) {
 		survey->newest_ns = changed_ns;

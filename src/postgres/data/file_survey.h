@@ -24,6 +24,7 @@ struct file_survey {
 	/* The survey adds to these, which begin as 0. */
 	uint64_t digest; /* of the files' names, sizes and modification times */
 	bool has_written, has_touched, has_untouched;
+	uint32_t files, touched_files; /* without the directories */
 	int64_t newest_ns;
 	char
 	    newest[128]; /* the entry that was changed last, if that was late */
