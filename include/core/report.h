@@ -516,7 +516,7 @@ struct report_comparison {
 	bool is_disputed;
 	/* Nor does it stand alone against several nodes, so a primary stays one. */
 	bool may_be_right;
-	/* A lost page that it has changed as the primary within a day, or "". */
+	/* The lost pages that it has changed as the primary, until they are accepted. */
 	char overwritten[TEXT_MAX_LEN + 1];
 	bool has_refused_copy;	/* Its last clone has met a corrupt page. */
 	uint32_t count;

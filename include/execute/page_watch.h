@@ -24,9 +24,6 @@ struct page_watch { /* all zero at first, but for these two */
 	pid_t postmaster;   /* the one that "next" describes */
 	monotime_t polled, rechecked, asked, comparison_asked;
 	monotime_t round_ended;
-	/* See report_comparison. */
-	char overwritten[TEXT_MAX_LEN + 1];
-	monotime_t overwritten_until;
 };
 
 void page_watch_turn(struct page_watch *watch, const struct view *view);

@@ -304,8 +304,8 @@ enum finding_judge {
 	X(backup_warning, WARNING, "", "the last backup ended with a warning") \
 	X(backup_damaged, WARNING, "backup list", \
 	    "the last backup has corrupt pages") \
-	X(page_overwritten, WARNING, "", \
-	    "a primary has written to a zeroed or outdated page within a day") \
+	X(page_overwritten, DEGRADED, "", \
+	    "a primary has written to a zeroed or outdated page") \
 	X(no_checksums, NOTICE, "", "the node has no data checksums yet") \
 	X(indexes_suspect, WARNING, "", \
 	    "a former primary sorted text by another collation version, and " \

@@ -30,6 +30,7 @@ struct bad_page {
 	/* If the page is valid, but another node has it with this newer LSN: */
 	lsn_t wanted;
 	char peer[NAME_MAX_LEN + 1];
+	lsn_t intact_at; /* The WAL has no later change before this. */
 	lsn_t found;	 /* the LSN here; 0 for zeroes */
 	bool is_altered; /* Both have that LSN, but their contents differ. */
 	/* A third node that has this node's version, if either may be right. */
@@ -66,8 +67,6 @@ struct page_record { /* all zero at first */
 	lsn_t listed_at;
 	int64_t since_us; /* when the newest read began that it has a list of */
 	bool wants_comparison;
-	/* The last lost page that this node has changed as the primary, or "". */
-	char overwritten[TEXT_MAX_LEN + 1];
 	struct report_comparison comparison;
 	size_t count;
 	struct bad_page pages[PAGE_FILES_MAX];
@@ -99,7 +98,8 @@ struct page_round {
 	    has_new_database; /* on a standby, which then runs a restartpoint */
 	bool is_scheduled;    /* Without a schedule, no read is routine. */
 	bool compares;	      /* once the present read has ended */
-	int64_t budget;	      /* bytes for the present read */
+	bool accepts_overwritten;
+	int64_t budget; /* bytes for the present read */
 
 	uint64_t system_identifier;
 	uint32_t timeline, peer_count;

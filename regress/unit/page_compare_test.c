@@ -84,6 +84,11 @@ after_verify(void)
 static void
 test_overwritten(void)
 {
+	char intact[LSN_TEXT_MAX];
+	const char *text = PATH_FORMAT("a relation (file " TABLE
+				       ", block 40, intact at %s)",
+	    lsn_format(facts.redo, intact));
+
 	facts.wrote_from.value = 800;
 	facts.wrote_to.value = 850;
 	for (uint32_t lsn = 790; lsn < 880; lsn += 40) {
@@ -92,9 +97,19 @@ test_overwritten(void)
 		after_verify();
 		change(&pg, 40, lsn, ROW + 30, 1);
 		after_rounds(1);
-		is_text(record.overwritten,
-		    lsn == 830 ? "a relation (file " TABLE ", block 40)" : "",
+		is_text(record.comparison.overwritten, lsn == 830 ? text : "",
 		    "only the node's own write to a lost page is reported");
+		restart_agent();
+		after_rounds(1);
+		is_text(record.comparison.overwritten, lsn == 830 ? text : "",
+		    "... also after a restart of the agent");
+		facts.accepts_overwritten = true;
+		after_rounds(1);
+		facts.accepts_overwritten = false;
+		restart_agent();
+		after_rounds(1);
+		is_text(record.comparison.overwritten, "",
+		    "... until it is accepted");
 	}
 	facts.wrote_to.value = 0;
 }

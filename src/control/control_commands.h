@@ -85,6 +85,7 @@ enum request_flag {
 	X("check", control_check, HERE_ONLY)                                   \
 	X("verify", control_verify, AT_NODE | ACTS | NEEDS_STATE)              \
 	X("verify-start", control_verify_start, HERE_ONLY)                     \
+	X("accept-pages", control_accept_pages, AT_NODE | ACTS | NEEDS_STATE)  \
 	X("accept-indexes", control_accept_indexes,                            \
 	    AT_COORDINATOR | NEEDS_STATE)                                      \
 	X("tls-check", control_tls_check, AT_NODE)                             \

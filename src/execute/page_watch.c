@@ -19,7 +19,6 @@
 #define SLICE_MS	 200
 #define QUERY_MS	 1000
 #define COMPARE_AGAIN_MS 20000
-#define OVERWRITTEN_MS	 86400000
 
 /*
  * Unlike the number of failures, their time is of use after a reset too.  Before
@@ -94,35 +93,25 @@ round_run(void *arg, char *errmsg)
 }
 
 static void
-note_overwritten(struct page_watch *watch)
-{
-	shorten_copy(watch->overwritten, sizeof(watch->overwritten),
-	    watch->record.overwritten);
-	text_clean(watch->overwritten);
-	watch->record.overwritten[0] = '\0';
-	watch->overwritten_until = monotime_add_ms(watch->server->local->now,
-	    OVERWRITTEN_MS);
-	server_note_cut_short(watch->server,
-	    PATH_FORMAT("has written to a corrupt page, so all nodes may have "
-			"lost rows of %s",
-		watch->overwritten));
-}
-
-static void
 round_done(void *arg, const char *error)
 {
 	const struct page_job *job = arg;
 	struct page_watch *watch = job->watch;
 	const struct report_integrity before = watch->found;
+	const char *overwritten = watch->record.comparison.overwritten;
 
 	if (error != NULL && watch->rounds.error_is_new)
 		log_warning("pages", "could not verify pages: %s", error);
 	if (watch->record.comparison.gap[0] != '\0' &&
 	    strcmp(watch->record.comparison.gap, watch->compared.gap) != 0)
 		log_info("pages", "%s", watch->record.comparison.gap);
+	if (before.pages != PAGES_UNKNOWN && overwritten[0] != '\0' &&
+	    strcmp(overwritten, watch->compared.overwritten) != 0)
+		server_note_cut_short(watch->server,
+		    PATH_FORMAT("has written to a corrupt page, so all nodes "
+				"may have lost rows of %s",
+			overwritten));
 	page_record_report(&watch->record, &watch->found, &watch->compared);
-	if (watch->record.overwritten[0] != '\0')
-		note_overwritten(watch);
 	watch->is_beginning = watch->next.wanted != READ_NONE;
 	watch->round_ended = local_clock(watch->server->local);
 	if (before.is_reading)
@@ -213,6 +202,7 @@ start_round(struct page_watch *watch)
 	    offsetof(struct page_job, peers) +
 		job.round.peer_count * sizeof(job.peers[0]));
 	explicit_bzero(job.password, sizeof(job.password));
+	watch->next.accepts_overwritten &= !is_started;
 	if (!is_started || job.round.format.bytes == 0)
 		return;
 	if (job.round.rechecks)
@@ -307,8 +297,9 @@ static bool
 is_round_due(const struct page_watch *watch, monotime_t now)
 {
 	const struct page_round *next = &watch->next;
-	const bool is_asked = next->format.bytes != 0 &&
-	    (next->compares || next->wanted != READ_NONE);
+	const bool is_asked = next->accepts_overwritten ||
+	    (next->format.bytes != 0 &&
+		(next->compares || next->wanted != READ_NONE));
 
 	return background_is_due(&watch->rounds, now,
 		   is_asked ? 0 : SLICE_MS) &&
@@ -382,11 +373,6 @@ page_watch_fill_report(const struct page_watch *watch, struct report *report)
 	report->more.comparison = watch->compared;
 	report->more.comparison.has_refused_copy =
 	    watch->server->has_refused_copy;
-	if (monotime_before(watch->server->local->now,
-		watch->overwritten_until))
-		shorten_copy(report->more.comparison.overwritten,
-		    sizeof(report->more.comparison.overwritten),
-		    watch->overwritten);
 	if (watch->next.format.bytes == 0)
 		report->more.checksums.state = CHECKSUMS_UNKNOWN;
 	else

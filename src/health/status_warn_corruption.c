@@ -61,13 +61,15 @@ warn_of_pages(struct assessment *s, const struct member *member,
 		    FAILOVERCTL("verify %s", member->name), "%s: %s",
 		    member->name, report->more.integrity.text);
 	if (report->more.comparison.overwritten[0] != '\0')
-		status_warn_run(s, FINDING_page_overwritten,
-		    FAILOVERCTL("agent-restart %s", member->name),
-		    "%s has written to a corrupt page of %s, so all nodes may "
-		    "have lost rows there. Run REINDEX for an index; compare a "
-		    "table with a restored copy. A restart of the agent then "
-		    "ends this warning",
-		    member->name, report->more.comparison.overwritten);
+		status_warn(s, FINDING_page_overwritten,
+		    "%s has written to a corrupt page, so all nodes may have "
+		    "lost rows of %s. Get them back as \"Rows of an "
+		    "overwritten "
+		    "page\" in failover-backup(7) says, and then run "
+		    "failoverctl "
+		    "verify --accept-pages %s",
+		    member->name, report->more.comparison.overwritten,
+		    member->name);
 	check_judge_pages(s->state, member->name, report, &finding);
 	if (finding.level < CHECK_WARN)
 		return;

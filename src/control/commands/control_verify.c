@@ -1,6 +1,6 @@
 /*
- * control_verify.c - has a node verify its pages, and ends the warning about
- * indexes that another collation version may have damaged.
+ * control_verify.c - has a node verify its pages, and ends the warnings about
+ * overwritten pages, and about indexes that another collation may have damaged.
  */
 #include <string.h>
 
@@ -111,6 +111,38 @@ control_verify_start(struct request *r)
 						       otherwise,
 		    json_number_of(r->args, "due_us"));
 	request_done(r, NULL, "the pages will be verified");
+}
+
+static void
+await_acceptance(struct request *r)
+{
+	const struct page_watch *watch = r->parts->pages;
+
+	if (watch->next.accepts_overwritten || watch->rounds.busy)
+		request_progress(r, "waiting for the read of the pages");
+	else if (watch->rounds.error[0] != '\0')
+		request_fail(r, NULL, "%s: %s", r->local->conf.node,
+		    watch->rounds.error);
+	else
+		request_done(r, NULL, "%s no longer warns of those pages",
+		    r->local->conf.node);
+}
+
+void
+control_accept_pages(struct request *r)
+{
+	struct page_watch *watch = r->parts->pages;
+
+	if (watch->compared.overwritten[0] == '\0') {
+		request_done(r, NULL, "%s knows of no overwritten page",
+		    r->local->conf.node);
+		return;
+	}
+	server_note_cut_short(r->server,
+	    PATH_FORMAT("the operator has accepted the contents of %s",
+		watch->compared.overwritten));
+	watch->next.accepts_overwritten = true;
+	request_wait(r, await_acceptance);
 }
 
 static void

@@ -402,13 +402,14 @@ struct file_progress {
 /* Returns -1 if the catalog cannot tell whether the file matters. */
 static int
 note_page(struct peer_session *s, struct page_record *record,
-    const struct page_place *place, const struct page_pair *pair)
+    const struct page_place *place, const struct page_pair *pair, lsn_t redo)
 {
 	const int is_replicated = RULE_OFF("orphan-not-compared") ?
 	    1 :
 	    page_catalog_is_replicated(s->pg, place->file);
 	struct bad_page page = { .place = *place,
 		.wanted = page_lsn(pair->other),
+		.intact_at = redo,
 		.is_lost = pair->own_len < (int)s->format.bytes,
 		.found = page_lsn(pair->own),
 		.is_altered = is_altered(s, place, pair) };
@@ -446,7 +447,8 @@ look_at(struct peer_session *s, struct page_record *record,
 	file->is_settled = pair.other_len <= 0;
 	if (is_altered(s, place, &pair)) {
 		file->has_altered = true;
-		file->is_settled = note_page(s, record, place, &pair) != 0;
+		file->is_settled = note_page(s, record, place, &pair, redo) !=
+		    0;
 		return file->is_settled ? -1 : 0;
 	}
 	if (!is_behind(s, place, &pair, redo)) {
@@ -454,7 +456,7 @@ look_at(struct peer_session *s, struct page_record *record,
 		return 0;
 	}
 	file->is_settled = true;
-	return note_page(s, record, place, &pair);
+	return note_page(s, record, place, &pair, redo);
 }
 
 /* CREATE DATABASE can copy old pages, of which an earlier list knows nothing. */

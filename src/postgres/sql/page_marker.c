@@ -42,6 +42,9 @@ page_marker_load(struct page_record *record, const char *state_dir)
 		record->wanted = READ_SUSPECTED;
 	record->overflowed = overflowed;
 	record->list_bytes = json_number_of(all, "list_bytes");
+	shorten_copy(record->comparison.overwritten,
+	    sizeof(record->comparison.overwritten),
+	    json_text(all, "overwritten"));
 	shorten_copy(record->next.file, sizeof(record->next.file), file);
 	json_object_foreach(pages, file, entry) {
 		struct bad_page *page = &record->pages[record->count];
@@ -55,6 +58,8 @@ page_marker_load(struct page_record *record, const char *state_dir)
 		page->is_altered = json_flag(entry, "altered");
 		page->found.value = (uint64_t)json_number_of(entry, "found");
 		page->wanted.value = (uint64_t)json_number_of(entry, "wanted");
+		page->intact_at.value = (uint64_t)json_number_of(entry,
+		    "intact_at");
 		shorten_copy(page->peer, sizeof(page->peer),
 		    json_text(entry, "peer"));
 		shorten_copy(page->ally, sizeof(page->ally),
@@ -77,12 +82,13 @@ page_marker_save(struct page_record *record, const char *state_dir,
 		const struct bad_page *page = &record->pages[i];
 
 		json_object_set_new(pages, page->place.file,
-		    json_pack("{s:b,s:b,s:i,s:b,s:I,s:I,s:s,s:s}", "altered",
-			page->is_altered, "lost", page->is_lost, "block",
-			page->place.block, "corrupt",
+		    json_pack("{s:b,s:b,s:i,s:b,s:I,s:I,s:I,s:s,s:s}",
+			"altered", page->is_altered, "lost", page->is_lost,
+			"block", page->place.block, "corrupt",
 			page->strikes >= PAGE_STRIKES, "found",
 			(json_int_t)page->found.value, "wanted",
-			(json_int_t)page->wanted.value, "peer", page->peer,
+			(json_int_t)page->wanted.value, "intact_at",
+			(json_int_t)page->intact_at.value, "peer", page->peer,
 			"ally", page->ally));
 	}
 	all = json_pack(LAYOUT,
@@ -90,6 +96,8 @@ page_marker_save(struct page_record *record, const char *state_dir,
 		record->next.block, pages));
 	json_object_set_new(all, "list_bytes",
 	    json_integer(record->list_bytes));
+	json_object_set_new(all, "overwritten",
+	    control_text(record->comparison.overwritten));
 	text = json_dumps(all, 0);
 	if (text == NULL)
 		result = fail(errmsg, "out of memory");

@@ -102,6 +102,23 @@ want(struct page_record *record, int reason)
 		record->wanted = reason;
 }
 
+/* The newest page comes first, because the text may be cut. */
+static void
+note_overwritten(struct page_record *record, const struct bad_page *page)
+{
+	char *text = record->comparison.overwritten;
+	const char *earlier = PATH_FORMAT("%s", text);
+	char lsn[LSN_TEXT_MAX];
+
+	shorten_format(text, TEXT_MAX_LEN + 1,
+	    "%s (file %s, block %u, intact at %s)%s%s",
+	    page->relation[0] != '\0' ? page->relation : "a relation",
+	    page->place.file, page->place.block,
+	    lsn_format(lsn_max(page->intact_at, page->wanted), lsn),
+	    earlier[0] != '\0' ? " and " : "", earlier);
+	text_clean(text);
+}
+
 /* Returns false if the file is no longer bad. */
 static bool
 recheck(struct page_record *record, const struct postgres *pg,
@@ -117,10 +134,7 @@ recheck(struct page_record *record, const struct postgres *pg,
 	    lsn_is_known(page->wanted) && lsn.value > page->wanted.value &&
 	    lsn.value >= round->wrote_from.value &&
 	    lsn.value < round->wrote_to.value)
-		shorten_format(record->overwritten, sizeof(record->overwritten),
-		    "%s (file %s, block %u)",
-		    page->relation[0] != '\0' ? page->relation : "a relation",
-		    page->place.file, block);
+		note_overwritten(record, page);
 	/* The page has kept the rest of its file from being compared. */
 	if (result == PAGE_FILE_ENDED && is_corrupt)
 		forget_comparisons(record);
@@ -133,6 +147,7 @@ recheck(struct page_record *record, const struct postgres *pg,
 		page->strikes = 0;
 	if (result != PAGE_BAD)
 		return result != PAGE_FILE_ENDED;
+	page->intact_at = lsn_max(page->intact_at, round->redo);
 	if (!is_corrupt && record->reading != READ_SUSPECTED &&
 	    lsn.value >= round->redo.value && lsn.value <= round->end.value &&
 	    !RULE_OFF("replayed-page-spared"))
@@ -447,6 +462,11 @@ page_record_advance(struct page_record *record, const struct postgres *pg,
 
 	if (!record->is_loaded)
 		page_marker_load(record, pg->state_dir);
+	if (round->accepts_overwritten) {
+		record->comparison.overwritten[0] = '\0';
+		if (page_marker_save(record, pg->state_dir, errmsg) != 0)
+			return -1;
+	}
 	if (round->format.bytes == 0)
 		return 0;
 	if (round->has_new_database)

@@ -153,25 +153,34 @@ cmd_verify(struct cli *cli)
 
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
-	if (!cli_has(cli, "--accept-indexes"))
-		return verify_nodes(cli, node);
-	if (node != NULL)
+	if (cli_has(cli, "--accept-indexes") && node != NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
 		    "--accept-indexes cannot be used with a node");
-	cli_call(cli, "accept-indexes", NULL, NULL, &answer);
+	if (cli_has(cli, "--accept-pages") && node == NULL)
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
+		    "--accept-pages needs the node that status names");
+	if (cli_has(cli, "--accept-pages"))
+		cli_call(cli, "accept-pages", json_pack("{s:s}", "node", node),
+		    NULL, &answer);
+	else if (cli_has(cli, "--accept-indexes"))
+		cli_call(cli, "accept-indexes", NULL, NULL, &answer);
+	else
+		return verify_nodes(cli, node);
 	return cli_finish(cli, &answer);
 }
 
 static const struct option_rule verify_options[] = {
 	{ "--accept-indexes",
 	    .help = "end the warning about indexes and another collation" },
+	{ "--accept-pages",
+	    .help = "end the warning that NODE has written to corrupt pages" },
 	{ 0 }
 };
 
 const struct cli_command command_verify = {
 	.name = "verify",
 	.run = cmd_verify,
-	.usage = "[NODE] | --accept-indexes",
+	.usage = "[NODE] | --accept-indexes | --accept-pages NODE",
 	.help = "read all tables and indexes, and report corrupt pages",
 	.example = "verify n2",
 	.about =
