@@ -54,7 +54,12 @@ sub block
 		wait_for($node, "SELECT n FROM $table WHERE n = 3");
 		$node->sleeper($reader);
 	}
-	write_alone(@writes, "INSERT INTO $table VALUES (4)");
+	for my $write (@writes, "INSERT INTO $table VALUES (4)") {
+		# An older snapshot, such as an agent's, would keep VACUUM from removing the rows.
+		wait_for($t->node($t->primary), 'SELECT 1 WHERE NOT EXISTS (SELECT FROM pg_stat_activity ' .
+		    'WHERE age(backend_xmin) > 0 AND pid <> pg_backend_pid())') if $write =~ /^VACUUM/;
+		write_alone($write);
+	}
 	wait_for($_, 'SELECT pid FROM pg_stat_activity WHERE '
 	    . "backend_type = 'startup' AND wait_event ~ '$event'") for @standbys;
 	return;
