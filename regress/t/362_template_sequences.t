@@ -80,6 +80,7 @@ $t->kill9('n1', 'host');
 my $next;
 $t->wait_until(sub { ($next) = grep { ($_->psql('SELECT pg_is_in_recovery()') // '') eq 'f' }
     map { $t->node($_) } qw(n2 n3) }, 60, 'a new primary');
-is(in($next, $copy, $insert), 4, 'after a failover, the next key is new');
+# If the agent came before one of the two INSERTs, that one has logged 32 values ahead.
+like(in($next, $copy, $insert), qr/^(?:4|35|36)\z/, 'after a failover, the next key is new');
 
 done_testing;
