@@ -67,6 +67,7 @@ struct page_record { /* all zero at first */
 	lsn_t listed_at;
 	int64_t since_us; /* when the newest read began that it has a list of */
 	bool wants_comparison;
+	bool has_new_overwritten; /* The last recheck has found such a page. */
 	struct report_comparison comparison;
 	size_t count;
 	struct bad_page pages[PAGE_FILES_MAX];

@@ -300,6 +300,8 @@ static const struct {
 	    "page_compare_test" },
 	{ "altered-page-disputed", "... and no majority overwrites other rows",
 	    "page_compare_test" },
+	{ "overwritten-remembered", "a write to a lost page outlasts the agent",
+	    "page_compare_test" },
 	{ "lost-page-remembered", "a page stays corrupt if all nodes lose it",
 	    "page_compare_test" },
 	{ "newer-page-kept", "a copy puts no older page over a newer one",

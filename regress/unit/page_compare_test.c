@@ -111,6 +111,21 @@ test_overwritten(void)
 		is_text(record.comparison.overwritten, "",
 		    "... until it is accepted");
 	}
+	begin();
+	zero(&pg, 40);
+	after_verify();
+	record.pages[record.count++] = record.pages[0];
+	shorten_copy(record.pages[1].relation, sizeof(record.pages[1].relation),
+	    "table second");
+	change(&pg, 40, 830, ROW + 30, 1);
+	after_rounds(1);
+	is_text(record.comparison.overwritten, text,
+	    "of two such pages, one round names the first");
+	after_rounds(1);
+	is_text(record.comparison.overwritten,
+	    PATH_FORMAT("table second%s and of those in earlier events",
+		strstr(text, " (file")),
+	    "... and the next one the second, with its whole LSN");
 	facts.wrote_to.value = 0;
 }
 

@@ -25,6 +25,7 @@ static PGresult *answer_fetch(PGconn *conn, const char *sql, const char *file,
 #include "../../src/postgres/data/page_list.c"
 #include "../../src/postgres/data/page_scan.c"
 #include "../../src/postgres/sql/page_compare.c"
+#include "../../src/postgres/sql/page_marker.c"
 #include "../../src/postgres/sql/page_record.c"
 /* NOLINTEND(bugprone-suspicious-include) */
 

@@ -63,11 +63,9 @@ warn_of_pages(struct assessment *s, const struct member *member,
 	if (report->more.comparison.overwritten[0] != '\0')
 		status_warn(s, FINDING_page_overwritten,
 		    "%s has written to a corrupt page, so all nodes may have "
-		    "lost rows of %s. Get them back as \"Rows of an "
-		    "overwritten "
-		    "page\" in failover-backup(7) says, and then run "
-		    "failoverctl "
-		    "verify --accept-pages %s",
+		    "lost rows of %s. Get them back as "
+		    "\"Rows of an overwritten page\" in failover-backup(7) "
+		    "says, and then run failoverctl verify --accept-pages %s",
 		    member->name, report->more.comparison.overwritten,
 		    member->name);
 	check_judge_pages(s->state, member->name, report, &finding);

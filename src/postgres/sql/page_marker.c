@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 
+#include "core/mutant.h"
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/clock.h"
@@ -96,8 +97,9 @@ page_marker_save(struct page_record *record, const char *state_dir,
 		record->next.block, pages));
 	json_object_set_new(all, "list_bytes",
 	    json_integer(record->list_bytes));
-	json_object_set_new(all, "overwritten",
-	    control_text(record->comparison.overwritten));
+	if (!RULE_OFF("overwritten-remembered"))
+		json_object_set_new(all, "overwritten",
+		    control_text(record->comparison.overwritten));
 	text = json_dumps(all, 0);
 	if (text == NULL)
 		result = fail(errmsg, "out of memory");

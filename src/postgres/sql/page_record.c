@@ -102,21 +102,24 @@ want(struct page_record *record, int reason)
 		record->wanted = reason;
 }
 
-/* The newest page comes first, because the text may be cut. */
-static void
+/* A text has room for one page, so each page gets a round and an event of its own. */
+static bool
 note_overwritten(struct page_record *record, const struct bad_page *page)
 {
 	char *text = record->comparison.overwritten;
-	const char *earlier = PATH_FORMAT("%s", text);
 	char lsn[LSN_TEXT_MAX];
 
+	if (record->has_new_overwritten)
+		return false;
+	record->has_new_overwritten = true;
 	shorten_format(text, TEXT_MAX_LEN + 1,
-	    "%s (file %s, block %u, intact at %s)%s%s",
+	    "%s (file %s, block %u, intact at %s)%s",
 	    page->relation[0] != '\0' ? page->relation : "a relation",
 	    page->place.file, page->place.block,
 	    lsn_format(lsn_max(page->intact_at, page->wanted), lsn),
-	    earlier[0] != '\0' ? " and " : "", earlier);
+	    text[0] != '\0' ? " and of those in earlier events" : "");
 	text_clean(text);
+	return true;
 }
 
 /* Returns false if the file is no longer bad. */
@@ -133,8 +136,9 @@ recheck(struct page_record *record, const struct postgres *pg,
 	if (result == PAGE_FILE_ENDED && is_corrupt &&
 	    lsn_is_known(page->wanted) && lsn.value > page->wanted.value &&
 	    lsn.value >= round->wrote_from.value &&
-	    lsn.value < round->wrote_to.value)
-		note_overwritten(record, page);
+	    lsn.value < round->wrote_to.value &&
+	    !note_overwritten(record, page))
+		return true;
 	/* The page has kept the rest of its file from being compared. */
 	if (result == PAGE_FILE_ENDED && is_corrupt)
 		forget_comparisons(record);
@@ -445,6 +449,7 @@ recheck_all(struct page_record *record, const struct postgres *pg,
 {
 	size_t kept = 0;
 
+	record->has_new_overwritten = false;
 	if (record->count > 0)
 		page_compare_listed(record, pg, round);
 	for (size_t i = 0; i < record->count; i++)
