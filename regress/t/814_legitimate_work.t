@@ -15,7 +15,7 @@ use HTTP::Tiny;
 use Test::More;
 
 use Crowd;
-use FailoverdTest;
+use FailoverdTest qw(slurp);
 use Tenant;
 
 my $t = FailoverdTest->new(nodes => 3, parameters => { update_process_title => 'off',
@@ -162,11 +162,23 @@ is($n1->answer(q{SELECT count(*) FROM pg_stat_statements
     WHERE userid = 'failoverd_agent'::regrole AND query !~ '^SHOW'}), 0,
     "the agent's queries are not among the user's");
 
+subtest 'the database postgres is dropped while the agent logs in' => sub {
+	waitpid start($n1, q{psql -X -v ON_ERROR_STOP=1 template1 -c "SELECT pg_terminate_backend(pid)
+	    FROM pg_stat_activity WHERE usename = 'failoverd_agent'" \\
+	    -c 'DROP DATABASE postgres' -c 'CREATE DATABASE postgres'}), 0;
+	is($?, 0, "the other nodes' sessions leave it");
+	is($t->wait_healthy(120)->{epoch}, 1, 'the primary stays');
+};
+
 subtest 'the output of pg_dumpall --clean is loaded' => sub {
+	my $logged = length slurp($n1->state_dir . '/failoverd.log');
+
 	$n1->answer('CREATE TABLE once AS SELECT 1 AS n');
 	waitpid start($n1, 'dump=$(pg_dumpall --clean --if-exists); psql -X <<<"$dump"'), 0;
 	is($n1->answer('SELECT count(*) FROM once'), 1, 'the database postgres was dropped first');
 	is($t->wait_healthy(120)->{epoch}, 1, 'the primary stays');
+	unlike(substr(slurp($n1->state_dir . '/failoverd.log'), $logged),
+	    qr/commits waited for a standby/, 'the dropped role is not taken for an outage');
 };
 
 done_testing;

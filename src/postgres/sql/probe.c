@@ -127,8 +127,10 @@ follow_way(struct probe *probe)
 		probe_login_try_own_role(&probe->way);
 		leaves = true;
 	}
-	if (!leaves)
+	if (!leaves) {
+		probe->has_stepped_aside &= !ask->has_databases;
 		return;
+	}
 	session_close(&probe->session);
 	for (i = 0; i < PROBE_LANES; i++)
 		lane_leave(&probe->lanes[i]);
@@ -145,7 +147,7 @@ forget(struct probe *probe)
 	clients_forget(&probe->clients);
 	ask_forget(&probe->ask);
 	locks_forget(&probe->locks);
-	probe->located = false;
+	probe->located = probe->has_stepped_aside = false;
 	probe->silent_since = probe->shutdown_seen = monotime_never();
 }
 
@@ -317,6 +319,13 @@ take_answer(struct probe *probe, const PGresult *result)
 		    "result");
 		return false;
 	}
+	/* The role of this session was dropped, so no standby seems to stream. */
+	if (ask->is_unprivileged && !probe->guest &&
+	    monotime_before(probe->session_opened, probe->look_began)) {
+		ask->is_unprivileged = false;
+		session_close(&probe->session);
+		return true;
+	}
 	if (probe->question == ASK_LOCKS && !probe->guest)
 		locks_take(&probe->locks, probe->postmaster, result,
 		    monotime_now());
@@ -351,13 +360,6 @@ skip_question(struct probe *probe, const char *error)
 		    "its query \"%s\": %s", ask_texts[probe->question].name,
 		    error);
 	probe->renews |= needs_new_session(error);
-	/*
-	 * The output of pg_dumpall drops the role and then the database.  A login
-	 * there would wait, and could not make the other sessions leave.
-	 */
-	probe->ask.is_wanted |= probe->question == ASK_WANTED &&
-	    probe->is_read_write && probe_error_is(error, "42501") &&
-	    probe_login_is_in_postgres(&probe->way);
 	probe_note_answer(probe);
 	if (choose_question(probe) && probe->look == LOOK_UNDER_WAY)
 		go_on(probe);
@@ -434,6 +436,25 @@ on_timer(uv_timer_t *timer)
 	finish_look(probe, PROBE_QUERY_TIMEOUT, "08006: query timed out");
 }
 
+/*
+ * A login waits while its database is dropped, and so cannot make the other sessions
+ * of failoverd leave.  The probe tries the next database, but only once, because a
+ * locked catalog may be the cause as well.
+ */
+static void
+step_aside(struct probe *probe)
+{
+	if (!probe->is_read_write || probe->guest || probe->has_stepped_aside ||
+	    session_waiting_login(&probe->session) <= 0)
+		return;
+	probe->has_stepped_aside = true;
+	session_close(&probe->session);
+	probe_login_leave_database(&probe->way);
+	ask_everything_next(&probe->ask);
+	if (probe->look == LOOK_UNDER_WAY)
+		go_on(probe);
+}
+
 void
 probe_look(struct probe *probe, pid_t postmaster_pid, uint32_t timeout_ms)
 {
@@ -451,6 +472,9 @@ probe_look(struct probe *probe, pid_t postmaster_pid, uint32_t timeout_ms)
 		if (probe->look == LOOK_UNDER_WAY)
 			probe->look = LOOK_NONE;
 	}
+	probe->in_call = true;
+	step_aside(probe);
+	probe->in_call = false;
 	/* A standby that has never answered is needed before the look times out. */
 	if (probe->session.state == SESSION_OPENING && !probe->ask.sample.known &&
 	    !probe->locks.is_locked_out &&

@@ -166,7 +166,7 @@ enum primary {
 	"   FROM pg_stat_get_activity(NULL) WHERE pid <> pg_backend_pid()" \
 	"    AND backend_type = 'client backend'"			\
 	"    AND (stopping OR datid IN (TABLE taken))"			\
-	"    AND (application_name = '" PROBE_NAME "'"			\
+	"    AND (application_name ~ '^failoverd(_(commit|client|proof))?$'" \
 	"     OR pg_get_userbyid(usesysid) IN ('" AGENT_ROLE "',"	\
 	"      '" REPLICATION_ROLE "'))) END FROM me"
 /* clang-format on */
@@ -487,6 +487,7 @@ parse_walsender(struct ask *ask, const char **at, struct walsender *walsender)
 	name_walsender(ask, (uint32_t)strtoul(field, NULL, 10), walsender);
 	next_field(at, field, sizeof(field));
 	walsender->streaming = strcmp(field, "streaming") == 0;
+	ask->is_unprivileged |= field[0] == '\0';
 	for (i = 0; i < sizeof(lsns) / sizeof(lsns[0]); i++) {
 		next_field(at, field, sizeof(field));
 		if (lsn_parse(field, lsns[i]) != 0)
@@ -517,6 +518,7 @@ parse_walsenders(struct ask *ask, const char *at)
 
 	sample->walsender_count = 0;
 	ask->unnamed = 0;
+	ask->is_unprivileged = false;
 	for (; *at != '\0'; count++) {
 		parse_walsender(ask, &at, &walsender);
 		while (*at != '\0' && *at != ROW_END)
@@ -936,6 +938,13 @@ ask_forget(struct ask *ask)
 		.rare_asked = monotime_never() };
 
 	*ask = nothing;
+}
+
+void
+ask_everything_next(struct ask *ask)
+{
+	ask->rare_asked = monotime_never();
+	ask->xid_count = 0;
 }
 
 void

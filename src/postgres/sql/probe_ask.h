@@ -109,7 +109,8 @@ struct ask {
 	bool at_rest; /* no new WAL, and no standby lags */
 	/* a setting needs a restart or a reset */
 	bool is_unsettled;
-	bool has_names; /* this probe has run ASK_NAMES */
+	bool is_unprivileged; /* the session may not see what walsenders do */
+	bool has_names;	      /* this probe has run ASK_NAMES */
 	/* walsenders whose name is not known yet */
 	uint32_t unnamed;
 	uint32_t name_count;
@@ -133,6 +134,9 @@ extern const struct ask_text ask_texts[QUESTIONS];
 
 /* Forgets everything that is known about the current postmaster. */
 void ask_forget(struct ask *ask);
+
+/* Makes the next probe run the periodic queries as well. */
+void ask_everything_next(struct ask *ask);
 /*
  * Starts a probe.  is_home means that the session is in the database
  * "postgres", which it seldom has to leave.

@@ -47,6 +47,8 @@ struct probe {
 	/* the query is being prepared, not run */
 	bool is_preparing;
 	bool renews; /* the next probe opens a new session */
+	/* a login has waited, and the probe has not settled in a database since */
+	bool has_stepped_aside;
 	/* inside probe_look(), so defer the callback */
 	bool in_call;
 	monotime_t look_began, session_opened;
