@@ -50,6 +50,7 @@ enum promote_step {
 	X(PROMOTE_NOT_YET, "not yet")					\
 	X(PROMOTE_EXPECTED, "the server is on the expected timeline")	\
 	X(PROMOTE_UNEXPECTED, "the server is on an unexpected timeline") \
+	X(PROMOTE_AHEAD, "the server follows a timeline of which it has no WAL") \
 	X(PROMOTE_VETOED, "a hook has refused the promotion")
 
 enum promote_event {
@@ -64,6 +65,7 @@ struct run_promote {
 	uint64_t opened_epoch;		/* 0 = none */
 	uint32_t opened_timeline;	/* also when it was not expected */
 	lsn_t opened_lsn;		/* where it begins */
+	bool is_ahead;		/* PROMOTE_AHEAD, until the next start */
 
 	/* the run */
 	uint8_t step;			/* enum promote_step */
@@ -104,6 +106,8 @@ uint32_t run_promote_histories_below(const struct run_promote *run);
 
 /* PROMOTE_FILES, PROMOTE_CALL */
 const struct run_row *run_promote_take_done(struct run_promote *run, bool ok);
+/* PROMOTE_FILES: PostgreSQL follows a later timeline than the one of its WAL. */
+const struct run_row *run_promote_take_ahead(struct run_promote *run);
 /* PROMOTE_LIST: a session shows the list that was written. */
 const struct run_row *run_promote_take_list(struct run_promote *run,
 	    bool shows);

@@ -94,6 +94,7 @@ struct promotion_work {
 	lsn_t replayed;
 	uint64_t epoch;
 	struct slot_wal_end wal_end;
+	bool is_ahead; /* the result was POSTGRES_HISTORY_AHEAD */
 };
 
 /* TASK_START writes all files, then starts PostgreSQL under a guard. */
@@ -102,6 +103,7 @@ struct start_work {
 	struct files files; /* the task sets files.gated */
 	/* check whether the data caused the crashes */
 	bool suspected;
+	bool was_ahead;		  /* see postgres_drop_dead_ends() */
 	uint32_t cut_timeline;	  /* see postgres_cut_wal() */
 	lsn_t cut;		  /* 0 if the WAL is not truncated */
 	struct gate_end gate_end; /* how the previous server stopped */

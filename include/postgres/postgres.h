@@ -528,9 +528,10 @@ void	postgres_describe_backend(pid_t pid, char *text, size_t size);
  * history file in pg_wal, writes one with a fork point below replay_lsn, so
  * that PostgreSQL, which takes the newest contiguous one plus one, chooses
  * exactly `expected`.  Fsynced, and kept for ever: a follower fetches each.
- * -1 as well when that cannot be brought about: `expected` exists already, or
- * one between forks off ahead of replay_lsn.  Idempotent.  [worker]
+ * -1 as well when `expected` exists already, and POSTGRES_HISTORY_AHEAD when
+ * one between does not fork off below replay_lsn.  Idempotent.  [worker]
  */
+#define POSTGRES_HISTORY_AHEAD (-2)
 int	postgres_plant_histories(const struct postgres *pg, uint32_t current,
 	    uint32_t expected, lsn_t replay_lsn, char *errmsg);
 
@@ -539,10 +540,11 @@ int	postgres_plant_histories(const struct postgres *pg, uint32_t current,
  * has a history file, and does not start, or drops WAL, when that has left the
  * one of the WAL here too early.  Such files go: those that were reserved for
  * a promotion that came to nothing, and those of a primary that others were
- * given up for.  They come again from whoever is followed.  [worker]
+ * given up for.  With was_ahead, so do all that are later than any WAL here.  They
+ * come again from whoever is followed.  [worker]
  */
 int	postgres_drop_dead_ends(const struct postgres *pg,
-	    const struct postgres_control *control, char *errmsg);
+	    const struct postgres_control *control, bool was_ahead, char *errmsg);
 
 /*
  * Call this before standby.signal is put back.  A promotion removes that file,

@@ -211,7 +211,7 @@ rewrite(struct node *node, struct files_work *work, char *errmsg)
 }
 
 static int
-prepare_promotion(struct node *node, const struct promotion_work *promotion,
+prepare_promotion(struct node *node, struct promotion_work *promotion,
     char *errmsg)
 {
 	model_write_files(node, &promotion->files);
@@ -220,7 +220,9 @@ prepare_promotion(struct node *node, const struct promotion_work *promotion,
 	    pg_has_history(&node->pgdisk, promotion->expected))
 		return fail(errmsg, "timeline %u has a history already",
 		    promotion->expected);
-	pg_plant_histories(node, promotion->expected);
+	promotion->is_ahead = !pg_plant_histories(node, promotion->expected);
+	if (promotion->is_ahead)
+		return fail(errmsg, "it follows a timeline without WAL");
 	return reload(node, errmsg);
 }
 
@@ -277,7 +279,7 @@ start(struct node *node, struct start_work *work, char *errmsg)
 		return 0;
 	disk->standby_signal = standby;
 	if (standby)
-		pg_drop_dead_ends(disk);
+		pg_drop_dead_ends(disk, work->was_ahead);
 	work_judge_gate(work, disk->ssn.kind != SSN_EMPTY,
 	    lsn_is_known(work->gate_end.fork) &&
 		(pg_has_history(disk, work->gate_timeline + 1) ||

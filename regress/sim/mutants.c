@@ -463,6 +463,8 @@ static const struct {
 	    "no_room_for_wal" },
 	{ "dead-ends", "what burnt promotions left stops no standby",
 	    "burnt_twice" },
+	{ "history-without-wal", "... nor does a history file without WAL",
+	    "history_without_wal" },
 	{ "burnt-timelines", "the ledger keeps burnt timelines",
 	    "loss_accepted_once" },
 	{ "used-timelines", "... and what was opened against it",

@@ -116,7 +116,7 @@ left_at(const struct pg_disk *disk, uint32_t timeline)
 }
 
 void
-pg_drop_dead_ends(struct pg_disk *disk)
+pg_drop_dead_ends(struct pg_disk *disk, bool was_ahead)
 {
 	const lsn_t needed = { wal_lsn(disk->min_recovery) };
 	uint32_t newest;
@@ -125,7 +125,8 @@ pg_drop_dead_ends(struct pg_disk *disk)
 		const struct history *history = history_of(disk, newest);
 		const lsn_t left = { left_at(disk, newest) };
 
-		if (!walend_is_dead_end(history->reserved, left, needed))
+		if (!walend_is_dead_end(history->reserved, left, needed) &&
+		    (!was_ahead || wal_get(disk->flushed)->timeline >= newest))
 			break;
 		disk->histories[history - disk->histories] =
 		    disk->histories[--disk->history_count];
@@ -572,18 +573,21 @@ pg_reload(struct node *node)
 	pgsync_reload(node);
 }
 
-void
+bool
 pg_plant_histories(struct node *node, uint32_t below)
 {
 	uint32_t own = wal_get(node->pg.written)->timeline, timeline;
 	struct pg_disk *disk = &node->pgdisk;
 
 	for (timeline = own + 1; timeline < below; timeline++) {
+		if (pg_begin_of(disk, timeline) >= wal_lsn(node->pg.written))
+			return false;
 		if (pg_has_history(disk, timeline))
 			continue;
 		pg_add_history(disk, timeline, own, 1);
 		disk->histories[disk->history_count - 1].reserved = true;
 	}
+	return true;
 }
 
 void

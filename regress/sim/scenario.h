@@ -256,7 +256,8 @@
 	X(site_return_interrupted) X(site_last_node_required)		\
 	/* scenario_promote.c */					\
 	X(no_room_for_data)						\
-	X(burnt_twice) X(no_room_for_wal) X(burnt_for_nobody)		\
+	X(burnt_twice) X(history_without_wal)				\
+	X(no_room_for_wal) X(burnt_for_nobody)		\
 	/* scenario_remedy.c */						\
 	X(remedies_in_order) X(remedy_keeps_writes)			\
 	X(remedy_not_its_fault) X(remedy_for_shutdown)			\

@@ -330,6 +330,29 @@ scenario_burnt_twice(void)
 	end_well();
 }
 
+static bool
+has_next_history(void)
+{
+	return is_promoting() && pg_has_history(&primary()->pgdisk, 2);
+}
+
+/* The new primary is lost when the standbys have its history file, but no WAL. */
+void
+scenario_history_without_wal(void)
+{
+	world(5, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	node_crash_host(primary());
+	until(has_next_history, 5000, "a promotion");
+	candidate = primary();
+	node_crash_host(candidate);
+	for (unsigned i = 0; i < 5; i++)
+		pg_add_history(&sim.nodes[i]->pgdisk, 2, 1,
+		    pg_begin_of(&candidate->pgdisk, 2));
+	until(is_serving, 15000, "another primary");
+	expect(primary() != candidate, "among the standbys");
+	end_well();
+}
+
 static void
 fill_disk(struct node *node)
 {

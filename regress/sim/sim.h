@@ -371,7 +371,7 @@ void	pg_reload(struct node *node);
 /* For every timeline between its own and `below`. */
 /* Where that timeline began by the history file there; 0 = there is none. */
 uint64_t pg_begin_of(const struct pg_disk *disk, uint32_t timeline);
-void	pg_plant_histories(struct node *node, uint32_t below);
+bool	pg_plant_histories(struct node *node, uint32_t below);
 void	pg_promote(struct node *node, uint64_t epoch);
 void	pg_checkpoint(struct node *node, int64_t duration);
 bool	pg_answers(const struct node *node);
@@ -384,7 +384,7 @@ bool	pg_has_history(const struct pg_disk *disk, uint32_t timeline);
 void	pg_add_history(struct pg_disk *disk, uint32_t timeline,
 	    uint32_t parent, uint64_t fork);
 /* As postgres_drop_dead_ends(). */
-void	pg_drop_dead_ends(struct pg_disk *disk);
+void	pg_drop_dead_ends(struct pg_disk *disk, bool was_ahead);
 void	pg_take_flushed(struct node *node, uint32_t record);
 
 /* pgsync.c */

@@ -1,5 +1,5 @@
 # 783: a history file that a test copy has left in the user's archive misleads
-# neither a promotion nor a clone.
+# neither a promotion nor a clone.  Nor does one that a standby has without its WAL.
 #
 # Group: faults
 # With --all: every-version
@@ -11,7 +11,7 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
 
-use FailoverdTest;
+use FailoverdTest qw(slurp);
 
 my $t = FailoverdTest->new(nodes => 2)->up('--witnesses', 1);
 my $archive = $t->scratch('archive');
@@ -46,5 +46,23 @@ ok($t->wait_until(sub { my @files = glob "$archive/00000004????????????????"; @f
     'whose WAL is archived');
 $t->node('n1')->start;
 ok($t->wait_healthy, 'the old primary rejoins');
+
+my $primary = $t->node($t->status->{primary});
+my $history = slurp($primary->data_dir . '/pg_wal/00000004.history');
+
+for my $node (grep { $_->name ne $primary->name } map { $t->node($_) } qw(n1 n2 n3)) {
+	my $path = $node->data_dir . '/pg_wal/00000005.history';
+
+	open my $file, '>', $path or die "$path: $!\n";
+	print $file "${history}4\tFF/0\tno recovery target specified\n";
+	close $file or die "$path: $!\n";
+	chown +(getpwnam $t->{user})[2, 3], $path;
+}
+$primary->kill9('host');
+ok($t->wait_until(sub { defined $t->psql('primary', 'INSERT INTO t VALUES (3)', 5) }, 180, 'a commit'),
+    'a standby takes over although all of them follow a timeline without WAL');
+is($t->sql('primary', 'SELECT count(DISTINCT n) FROM t'), 3, 'it has all rows');
+$primary->start;
+ok($t->wait_healthy, 'all nodes follow it');
 
 done_testing;

@@ -1014,9 +1014,9 @@ test_timelines(void)
 	    "with its ancestors, forking where the timeline begins");
 	put("data/pg_wal/00000005.history",
 	    "1\t0/3000060\treason\n3\t0/6000000\tburnt\n");
-	is_int(postgres_plant_histories(&pg, 3, 6, replay, errmsg), -1,
-	    "a fork ahead of replay would be followed");
-	ok(strstr(errmsg, "timeline 5 forks off at 0/6000000") != NULL, "%s",
+	is_int(postgres_plant_histories(&pg, 3, 6, replay, errmsg),
+	    POSTGRES_HISTORY_AHEAD, "a fork ahead of replay would be followed");
+	ok(strstr(errmsg, "timeline 5, which forks off at 0/6000000") != NULL, "%s",
 	    errmsg);
 	replay.value = 0x6000001;
 	is_int(postgres_plant_histories(&pg, 3, 6, replay, errmsg), 0,
@@ -1040,19 +1040,25 @@ test_dead_ends(void)
 	control.min_recovery_lsn.value = 0x4000000;
 	is_int(postgres_plant_histories(&pg, 1, 4, replay, errmsg), 0,
 	    "a promotion to 4 begins, and burns");
-	is_int(postgres_drop_dead_ends(&pg, &control, errmsg), 0, "looked");
+	is_int(postgres_drop_dead_ends(&pg, &control, false, errmsg), 0, "looked");
 	ok(!is_there("data/pg_wal/00000002.history") &&
 	    !is_there("data/pg_wal/00000003.history"),
 	    "what it had reserved goes before the next start");
 
 	postgres_plant_histories(&pg, 1, 3, replay, errmsg);
 	put("data/pg_wal/00000003.history", "1\t0/4000000\treason\n");
-	is_int(postgres_drop_dead_ends(&pg, &control, errmsg), 0,
+	is_int(postgres_drop_dead_ends(&pg, &control, false, errmsg), 0,
 	    "somebody opened 3 where the WAL here ends");
 	ok(is_there("data/pg_wal/00000002.history") &&
 	    is_there("data/pg_wal/00000003.history"), "that way is kept");
+	put("data/pg_wal/00000004.history", "1\t0/4000000\treason\n");
+	put("data/pg_wal/000000030000000000000004", "WAL");
+	ok(postgres_drop_dead_ends(&pg, &control, true, errmsg) == 0 &&
+	    !is_there("data/pg_wal/00000004.history") &&
+	    is_there("data/pg_wal/00000003.history"),
+	    "... but not beyond the last timeline that has WAL");
 	control.min_recovery_lsn.value++;
-	is_int(postgres_drop_dead_ends(&pg, &control, errmsg), 0,
+	is_int(postgres_drop_dead_ends(&pg, &control, false, errmsg), 0,
 	    "the WAL here goes on beyond");
 	ok(!is_there("data/pg_wal/00000002.history") &&
 	    !is_there("data/pg_wal/00000003.history"), "that way is none");
@@ -1060,12 +1066,12 @@ test_dead_ends(void)
 	put("data/pg_wal/00000002.history", "1\t0/3000000\treason\n");
 	control.min_recovery_lsn.value = 0;
 	control.min_recovery_timeline = 0;
-	is_int(postgres_drop_dead_ends(&pg, &control, errmsg), 0,
+	is_int(postgres_drop_dead_ends(&pg, &control, false, errmsg), 0,
 	    "a crashed primary has its checkpoint");
 	ok(!is_there("data/pg_wal/00000002.history"), "beyond the fork");
 	put("data/pg_wal/00000002.history", "1\t0/2000000\treason\n");
 	control.timeline = 2;
-	is_int(postgres_drop_dead_ends(&pg, &control, errmsg), 0,
+	is_int(postgres_drop_dead_ends(&pg, &control, false, errmsg), 0,
 	    "its own history");
 	ok(is_there("data/pg_wal/00000002.history"), "is never touched");
 }
@@ -1210,11 +1216,11 @@ test_undo_promotion(void)
 	put(history, "1\t0/0\tx\n");
 	put_pages(old, 0x18000, 2);
 	put_pages(new, 0x18000, 3);
-	ok(postgres_drop_dead_ends(&pg, &control, errmsg) == 0 &&
+	ok(postgres_drop_dead_ends(&pg, &control, false, errmsg) == 0 &&
 	    !is_there(history) && is_there(new),
 	    "without a history, a segment with WAL of its own stays");
 	put_pages(new, 0x18000, 1);
-	ok(postgres_drop_dead_ends(&pg, &control, errmsg) == 0 &&
+	ok(postgres_drop_dead_ends(&pg, &control, false, errmsg) == 0 &&
 	    is_there(old) && !is_there(new), "... and a mere copy goes");
 }
 

@@ -146,6 +146,11 @@ test_failures(void)
 	obeys(TABLE, run_promote_take_done(&run, false), PROMOTE_FILES,
 	    PROMOTE_ERROR, PROMOTE_FAILED, 0, "files", "files that cannot be "
 	    "written");
+	go(PROMOTE_FILES);
+	obeys(TABLE, run_promote_take_ahead(&run), PROMOTE_FILES,
+	    PROMOTE_AHEAD, PROMOTE_KILL, 0, "restart", "a history without WAL");
+	run_promote_forget(&run);
+	ok(run.is_ahead, "the next start removes it");
 	go(PROMOTE_CALL);
 	obeys(TABLE, run_promote_take_done(&run, false), PROMOTE_CALL,
 	    PROMOTE_ERROR, PROMOTE_FAILED, 0, "pg_promote", "a call that "

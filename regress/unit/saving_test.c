@@ -292,7 +292,7 @@ test_take_over(void)
 static void
 test_rewrite(void)
 {
-	static const struct promotion_work promotion;
+	static struct promotion_work promotion;
 	static const struct files files = { .self_name = "n1",
 		.hba_stands = true };
 

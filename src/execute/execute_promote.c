@@ -18,6 +18,9 @@
 static void
 judged(struct execute *ex, const struct run_row *row, const char *error)
 {
+	/* The failure may end this order before its next step. */
+	if (row->next == PROMOTE_KILL)
+		guarded_kill(ex->server, row->why);
 	if (row->next == PROMOTE_FAILED || row->next == PROMOTE_KILL)
 		execute_result(ex, ORDER_FAILED, "%s%s%s", row->why,
 		    error != NULL ? ": " : "", error != NULL ? error : "");
@@ -28,11 +31,14 @@ static void
 files_done(struct work *work)
 {
 	struct execute *ex = work->ex;
+	struct promotion_work *promotion = (struct promotion_work *)work;
+	struct run_promote *run = &ex->server->promote;
 	bool ok = work->task.result == 0;
 
 	if (ok)
-		start_wrote(ex, &((struct promotion_work *)work)->files);
-	judged(ex, run_promote_take_done(&ex->server->promote, ok),
+		start_wrote(ex, &promotion->files);
+	judged(ex, promotion->is_ahead ? run_promote_take_ahead(run) :
+	    run_promote_take_done(run, ok),
 	    ok ? NULL : work->task.errmsg);
 }
 

@@ -391,6 +391,8 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 		free(start);
 		return;
 	}
+	start->was_ahead = ex->server->promote.is_ahead;
+	ex->server->promote.is_ahead = false;
 	start->page.margin_ms = fence_margin_ms(ex->lease);
 	start->page.lease_ms = (uint32_t)ex->local->state.settings.lease_ms;
 	memcpy(start->watchdog, ex->local->conf.watchdog,

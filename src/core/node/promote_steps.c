@@ -52,6 +52,9 @@ static const struct run_row rows[] = {
 	{ PROMOTE_FILES, PROMOTE_DONE, PROMOTE_LIST, 0, "" },
 	{ PROMOTE_FILES, PROMOTE_ERROR, PROMOTE_FAILED, 0,
 	    "could not write the files for the promotion" },
+	/* Only a restart makes PostgreSQL give up a timeline that it follows. */
+	{ PROMOTE_FILES, PROMOTE_AHEAD, PROMOTE_KILL, 0,
+	    "the server has to restart before it can be promoted" },
 
 	{ PROMOTE_LIST, PROMOTE_DONE, PROMOTE_CALL, 0, "" },
 	{ PROMOTE_LIST, PROMOTE_NOT_YET, PROMOTE_LIST, 2, "" },
@@ -103,6 +106,7 @@ run_promote_forget(struct run_promote *run)
 	kept.opened_epoch = run->opened_epoch;
 	kept.opened_timeline = run->opened_timeline;
 	kept.opened_lsn = run->opened_lsn;
+	kept.is_ahead = run->is_ahead;
 	*run = kept;
 }
 
@@ -181,6 +185,15 @@ run_promote_take_done(struct run_promote *run, bool ok)
 	if (run->step != PROMOTE_FILES && run->step != PROMOTE_CALL)
 		return &run_over;
 	return advance(run, ok ? PROMOTE_DONE : PROMOTE_ERROR);
+}
+
+const struct run_row *
+run_promote_take_ahead(struct run_promote *run)
+{
+	if (run->step != PROMOTE_FILES)
+		return &run_over;
+	run->is_ahead = !RULE_OFF("history-without-wal");
+	return advance(run, PROMOTE_AHEAD);
 }
 
 const struct run_row *

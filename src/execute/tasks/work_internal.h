@@ -19,7 +19,7 @@ int work_write_files(const struct postgres *pg, const struct files *files,
 int work_rewrite(const struct postgres *pg, const struct files *files,
     char *errmsg);
 int work_prepare_promotion(const struct postgres *pg,
-    const struct promotion_work *promotion, char *errmsg);
+    struct promotion_work *promotion, char *errmsg);
 int work_start(const struct postgres *pg, struct start_work *start,
     char *errmsg);
 int work_reload_again(const struct postgres *pg, char *errmsg);

@@ -188,15 +188,19 @@ work_rewrite(const struct postgres *pg, const struct files *files, char *errmsg)
 
 int
 work_prepare_promotion(const struct postgres *pg,
-    const struct promotion_work *promotion, char *errmsg)
+    struct promotion_work *promotion, char *errmsg)
 {
+	int result = 0;
+
 	if (logical_prepare_promotion(pg, promotion->epoch, promotion->wal_end,
 		errmsg) != 0 ||
 	    write_for_reload(pg, &promotion->files, false, errmsg) != 0)
 		return -1;
-	if (promotion->expected != 0 &&
-	    postgres_plant_histories(pg, promotion->timeline,
-		promotion->expected, promotion->replayed, errmsg) != 0)
+	if (promotion->expected != 0)
+		result = postgres_plant_histories(pg, promotion->timeline,
+		    promotion->expected, promotion->replayed, errmsg);
+	promotion->is_ahead = result == POSTGRES_HISTORY_AHEAD;
+	if (result != 0)
 		return -1;
 	STOP_POINT(pg->data_dir, "promotion-prepared");
 	return postgres_reload(pg, errmsg);
@@ -330,7 +334,8 @@ drop_dead_ends(const struct postgres *pg, const struct start_work *start,
 	    postgres_cut_wal(pg, control.segment_bytes, start->cut_timeline,
 		start->cut, errmsg) != 0)
 		return -1;
-	if (postgres_drop_dead_ends(pg, &control, errmsg) != 0)
+	if (postgres_drop_dead_ends(pg, &control, start->was_ahead, errmsg) !=
+	    0)
 		return -1;
 	/* PostgreSQL may be able to start even if this repair fails. */
 	if (postgres_mend_first_files(pg, &control, errmsg) != 0)

@@ -72,9 +72,9 @@ check_history(const struct postgres *pg, uint32_t timeline, lsn_t replay_lsn,
 		return -1;
 	if (begin.value < replay_lsn.value)
 		return 0;
-	return fail(errmsg, "timeline %u forks off at %s, ahead of this node's "
-	    "replay position; PostgreSQL would follow that timeline instead of "
-	    "starting a new one", timeline, lsn_format(begin, lsn));
+	(void)fail(errmsg, "it follows timeline %u, which forks off at %s, but "
+	    "has none of its WAL", timeline, lsn_format(begin, lsn));
+	return POSTGRES_HISTORY_AHEAD;
 }
 
 /*
@@ -294,9 +294,21 @@ drop_stray_copies(const struct postgres *pg, uint32_t newest, char *errmsg)
 	return result;
 }
 
+static bool
+has_wal_from(const struct postgres *pg, uint32_t timeline)
+{
+	struct walk walk = directory_walk(PATH_JOIN(pg->data_dir, "pg_wal"),
+	    "????????????????????????", NULL);
+	bool has_wal = false;
+
+	while (walk_next(&walk))
+		has_wal |= wal_name_timeline(walk.name) >= timeline;
+	return has_wal;
+}
+
 int
 postgres_drop_dead_ends(const struct postgres *pg,
-    const struct postgres_control *control, char *errmsg)
+    const struct postgres_control *control, bool was_ahead, char *errmsg)
 {
 	uint32_t own = own_timeline(control), newest;
 	char *text;
@@ -307,7 +319,8 @@ postgres_drop_dead_ends(const struct postgres *pg,
 
 		if (file_load(path, &text, errmsg) != 0)
 			return -1;
-		dead = is_dead_end(control, text);
+		dead = is_dead_end(control, text) ||
+		    (was_ahead && !has_wal_from(pg, newest));
 		free(text);
 		if (!dead)
 			break;
