@@ -44,10 +44,12 @@ like(join("\n", map { $_->{text} } @{$during->{warnings}}),
     qr/commits exist only on $status->{primary}/, 'and says so');
 
 $t->node($status->{primary})->kill9('host');
+# The next primary refuses clients until the other node has its last commits.
+$t->wait_status(sub { $_[0]{epoch} > $status->{epoch} }, 60, 'a promotion');
+$_->release for @points;
 my $after = $t->another_epoch($status);
 ok($after, 'its loss is survived without a hand') or
     diag(($t->ctl('explain'))[1]);
-$_->release for @points;
 is($after->{primary}, $old[1]->name, 'the one that led last leads again')
     if $after;
 is($t->answer('primary', "SELECT (SELECT count(*) FROM $_)"), 1000,
