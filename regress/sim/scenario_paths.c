@@ -53,6 +53,12 @@ scenario_wal_port_cut(void)
 	end_well();
 }
 
+static bool
+is_stuck_one_sealed(void)
+{
+	return is_sealing() && primary() == old;
+}
+
 /* The next primary has the fault too, and it has been the coordinator. */
 void
 scenario_coordinating_primary_stuck(void)
@@ -63,7 +69,9 @@ scenario_coordinating_primary_stuck(void)
 	order_switchover(standby(0)->id);
 	old = standby(0);
 	until(is_sealing, 5000, "the switchover");
-	until(is_serving_later, 2 * (int64_t)OUTAGE_MS, "a third primary");
+	until(is_stuck_one_sealed, 2 * (int64_t)OUTAGE_MS, "its failover");
+	/* The candidate has that primary's history file, and has to restart. */
+	until(is_serving_later, OUTAGE_MS, "a third primary");
 	old->large_loss_permille = 0;
 	end_well();
 }
