@@ -294,12 +294,13 @@ drop_stray_copies(const struct postgres *pg, uint32_t newest, char *errmsg)
 	return result;
 }
 
+/* A directory that cannot be listed may have some. */
 static bool
 has_wal_from(const struct postgres *pg, uint32_t timeline)
 {
 	struct walk walk = directory_walk(PATH_JOIN(pg->data_dir, "pg_wal"),
 	    "????????????????????????", NULL);
-	bool has_wal = false;
+	bool has_wal = walk.error != 0;
 
 	while (walk_next(&walk))
 		has_wal |= wal_name_timeline(walk.name) >= timeline;
