@@ -166,7 +166,9 @@ enum primary {
 	"   FROM pg_stat_get_activity(NULL) WHERE pid <> pg_backend_pid()" \
 	"    AND backend_type = 'client backend'"			\
 	"    AND (stopping OR datid IN (TABLE taken))"			\
-	"    AND (application_name ~ '^failoverd(_(commit|client|proof))?$'" \
+	"    AND (application_name = '" PROBE_NAME "'"			\
+	"     OR application_name ~ '^failoverd_'"			\
+	"      AND pg_get_userbyid(usesysid) ~ '^unknown [(]OID='"	\
 	"     OR pg_get_userbyid(usesysid) IN ('" AGENT_ROLE "',"	\
 	"      '" REPLICATION_ROLE "'))) END FROM me"
 /* clang-format on */
