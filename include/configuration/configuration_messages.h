@@ -70,6 +70,7 @@
 #define CONFIG_FETCH_FIELDS(X) \
 	X(JSON, id, "id", IF_SET) \
 	X(OPTIONAL_FLAG, rules, "rules", IF_SET) \
+	X(FLAG, digests, "digests", IF_SET) \
 	X(FLAG, tuning, "tuning", IF_SET) \
 	X(OPTIONAL_FLAG, scan, "scan", IF_SET) \
 	X(NUMBER, offset, "offset", IF_SET)

@@ -105,7 +105,8 @@
  * config-state     {}                                 {"id","primary","nodes":[...],...}
  * config-read      {"node"?,"offset", and "id" for a  {"piece","size","digest"}
  *                   document or "rules":bool for
- *                   configuration_node_facts()}
+ *                   configuration_node_facts();
+ *                   "digests":true omits rules' texts}
  * config-store     {"node"?,"id","offset","size",     with the last piece, the result of
  *                   "piece","check","dry_run"}         configuration_node_check()
  * config-commit    {"id","holders":{NODE:true},

@@ -225,6 +225,12 @@ subtest 'export and apply' => sub {
 	    'what the file lacks is unset');
 	is($t->sees('work_mem'), '1GB 1GB 1GB', 'what it has is set');
 
+	spew($file, join '', "[postgresql]\n",
+	    map { "shop.long$_ = '" . 'x' x 3900 . "'\n" } 1 .. 70);
+	is(scalar(() = $t->succeeds(qw(config apply), $file) =~
+	    /^shop\.long\d+: .*, in effect on n1, n2, n3$/mg), 70,
+	    'values that fill several answers are all seen to be in effect');
+
 	my $rules = sub { "[pg_hba.conf]\n${\RULE}\nlocal all all peer\n" .
 	    join '', map { "host db$_ role$_ 10.3.0.0/16 md5\n" } 3 .. $_[0] };
 	spew($file, $rules->(10001));

@@ -143,6 +143,13 @@ facts_text(struct file_request *f)
 	else
 		facts = configuration_node_facts(&f->pg, args.rules.value,
 		    f->errmsg);
+	/* Each piece is made anew, and the texts can fill many. */
+	for (int ident = 0; args.digests && ident < 2; ident++) {
+		json_t *file = json_object_get(facts, RULES_FILE(ident));
+
+		json_object_del(file, "text");
+		json_object_del(file, "own");
+	}
 	text = facts != NULL ? configuration_dump(facts) : NULL;
 	json_decref(facts);
 	return text;

@@ -16,20 +16,27 @@
  * not loaded exists only in the files, and has no context.  pending_restart
  * stays set when a line is added and removed again, though a restart would then
  * change nothing.
+ *
+ * The answer has to fit in one frame, so a parameter that would begin beyond
+ * 64 kB is null, and the client asks for it again.
  */
 static const char parameters_sql[] =
-    "SELECT coalesce(json_object_agg(n, json_strip_nulls(json_build_object("
+    "WITH found AS (SELECT n, json_strip_nulls(json_build_object("
     "  'value', CASE WHEN s.name IS NULL OR s.source IN ('client', 'session')"
     "   THEN coalesce(f.setting, s.boot_val) ELSE current_setting(s.name) END,"
     "  'next', f.setting, 'file', f.sourcefile, 'context', s.context,"
     "  'unit', s.unit, 'pending', s.pending_restart AND"
-    "   (f.name IS NOT NULL OR s.sourcefile IS NOT NULL)))), '{}')"
+    "   (f.name IS NOT NULL OR s.sourcefile IS NOT NULL))) AS facts"
     " FROM json_array_elements_text($1::json) AS n"
     "  LEFT JOIN pg_show_all_settings() s ON lower(s.name) = n"
     "  LEFT JOIN (SELECT DISTINCT ON (lower(name)) name, setting, sourcefile"
     "   FROM pg_show_all_file_settings() ORDER BY lower(name), seqno DESC) f"
     "   ON lower(f.name) = n"
-    " WHERE s.name IS NOT NULL OR f.name IS NOT NULL";
+    " WHERE s.name IS NOT NULL OR f.name IS NOT NULL)"
+    " SELECT coalesce(json_object_agg(n, CASE WHEN upto - size < 65536"
+    "  THEN facts END), '{}') FROM (SELECT *, sum(size) OVER (ORDER BY n) AS "
+    "upto"
+    "  FROM found, octet_length(n || facts::text) AS size) AS summed";
 
 /*
  * Tests whether PostgreSQL accepts the given values.  They stay in effect only

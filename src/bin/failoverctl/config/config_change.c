@@ -15,8 +15,8 @@
 
 /* request timeout, longer than any of the agent's own deadlines */
 #define REQUEST_MS 75000
-/* parameters per request, so that even the longest values fit in one frame */
-#define NAMES_AT_ONCE 12
+/* PostgreSQL reads all its configuration files twice for each request. */
+#define NAMES_AT_ONCE 250
 
 int
 config_refuse(struct config_change *change, const char *hint,
@@ -120,28 +120,49 @@ config_read_document(struct config_change *change, const char *node,
 	return document;
 }
 
+/*
+ * Asks for the first names, and takes them off the list.  A name returns to the
+ * list if the answer had no room for it.
+ */
+static int
+ask_some_parameters(struct config_change *change, const char *node,
+    json_t *left, json_t *found)
+{
+	json_t *some = json_array(), *value;
+	const char *name;
+	int result;
+
+	while (json_array_size(some) < NAMES_AT_ONCE &&
+	    json_array_append(some, json_array_get(left, 0)) == 0)
+		json_array_remove(left, 0);
+	result = config_ask(change, node, "config-parameters",
+	    MESSAGE_JSON_OF(config_query, .names = some));
+	json_decref(some);
+	if (result != 0)
+		return -1;
+	json_object_foreach(answer_data(&change->answer), name, value)
+		if (json_is_null(value))
+			json_array_append_new(left, json_string(name));
+		else
+			json_object_set(found, name, value);
+	return 0;
+}
+
 json_t *
 config_ask_parameters(struct config_change *change, const char *node,
     json_t *names)
 {
-	json_t *found = json_object(), *some = json_array(), *value;
-	size_t left = json_object_size(names);
+	json_t *found = json_object(), *left = json_array(), *value;
 	const char *name;
 
-	json_object_foreach(names, name, value) {
-		json_array_append_new(some, json_string(name));
-		if (--left > 0 && json_array_size(some) < NAMES_AT_ONCE)
-			continue;
-		if (config_ask(change, node, "config-parameters",
-			MESSAGE_JSON_OF(config_query, .names = some)) != 0) {
+	json_object_foreach(names, name, value)
+		json_array_append_new(left, json_string(name));
+	while (found != NULL && json_array_size(left) > 0)
+		if (ask_some_parameters(change, node, left, found) != 0) {
 			json_decref(found);
 			found = NULL;
-			break;
 		}
-		json_object_update(found, answer_data(&change->answer));
-		json_array_clear(some);
-	}
-	json_decref(some);
+	json_decref(left);
 	return found;
 }
 

@@ -308,7 +308,7 @@ verify_rules(struct config_change *change, const char *node)
 	if (json_object_size(digests) == 0)
 		return 0;
 	text = config_read_text(change, node, "config-read",
-	    (struct config_fetch){ .rules = { true, true } });
+	    (struct config_fetch){ .rules = { true, true }, .digests = true });
 	if (text == NULL)
 		return -1;
 	facts = json_loads(text, 0, NULL);
