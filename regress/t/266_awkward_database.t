@@ -26,9 +26,10 @@ my $repository = $t->node('w1')->dir . '/backups';
 my $settings = 'SELECT ' . join ', ', map { "current_setting('$_')" }
     qw(wal_segment_size TimeZone DateStyle work_mem shop.currency
     shared_preload_libraries pg_stat_statements.max max_locks_per_transaction);
+# pg_stat_statements may be empty, but fails unless its library is loaded.
 my $contents = 'SELECT (SELECT count(*) FROM events), (SELECT count(*) FROM '
     . 'cold), (SELECT count(*) FROM pg_replication_origin_status), '
-    . '(SELECT count(*) > 0 FROM pg_stat_statements)';
+    . '(SELECT count(*) >= 0 FROM pg_stat_statements)';
 
 sub sql { return $t->sql('n1', $_[0]) }
 
