@@ -19,7 +19,9 @@ $t->wait_settled;
 $t->start_gateway('app', $t->gateway_file('--pool'));
 ok($t->warns('pool_roles', qr/is empty/), 'a pool has no role to serve');
 is($t->agreed->{health}, 'degraded', '... so the cluster is not healthy');
-$t->order(qw(config set pool_roles=app --yes));
+# A pool reconnects after its first role, and must have a connection again below.
+$t->logs('app', qr/RECONNECT/, sub { $t->order(qw(config set pool_roles=app --yes)) })
+    or die "the pool has not taken the role\n";
 $t->leads_to('primary');
 $t->start_busy_client;
 
