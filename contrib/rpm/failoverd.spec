@@ -97,6 +97,17 @@ install -D -m 644 contrib/rpm/firewalld.xml \
 install -D -m 644 contrib/rpm/protected.conf \
     %{buildroot}%{_sysconfdir}/dnf/protected.d/failoverd.conf
 
+# A running agent starts the installed programs, so it must be one that they serve.
+%pre
+case $(%{_sbindir}/failoverd --version 2>/dev/null) in
+"failoverd 0."[123].*)
+    if systemctl -q is-active failoverd.service 'failoverd@*.service' 2>/dev/null; then
+        echo "failoverd: this version cannot replace the running agent;" \
+            "upgrade all nodes to 0.4.0 first, or stop all agents and start the new ones" >&2
+        exit 1
+    fi
+esac
+
 # systemd's macros are not used: they would restart the service at every
 # upgrade, which on a primary causes a switchover.
 %post

@@ -19,7 +19,7 @@
 struct backups;
 
 /* Returns NULL if out of memory.  The arguments must outlive the result. */
-struct backups *backups_new(struct server *server, const struct view *view,
+struct backups *backups_new(struct server *server,
     const struct node_asker *asker, const char *program);
 void backups_turn(struct backups *backups);
 /*
@@ -99,8 +99,7 @@ json_t *backups_repositories(const struct local *local, char *errmsg);
 /* ---- results ---- */
 
 /* On the coordinator: proposes a log entry for a node's backup_report. */
-void backups_propose_report(struct local *local, const struct view *view,
-    const json_t *report);
+void backups_propose_report(struct local *local, const json_t *report);
 /*
  * Has the coordinator record an event.  Returns false if it is suppressed because
  * of recent ones.  The second function takes a warning of pgBackRest.

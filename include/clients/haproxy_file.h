@@ -57,7 +57,7 @@ struct haproxy_server {
  */
 struct haproxy_file {
 	const char *cluster;
-	char cluster_id[33]; /* in hex; "" if the agents are too old to tell */
+	char cluster_id[33]; /* in hex */
 	int64_t detect_ms;
 	/*
 	 * address on which clients reach the primary; standbys use the next

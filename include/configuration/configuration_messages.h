@@ -62,7 +62,6 @@
 	X(TEXT, name, "name", ALWAYS) \
 	X(FLAG, has_data, "data", ALWAYS) \
 	X(FLAG, is_reachable, "heard", ALWAYS) \
-	X(FLAG, is_older, "older", ALWAYS) \
 	X(FLAG, is_observed, "observed", ALWAYS) \
 	X(FLAG, is_running, "running", ALWAYS)
 

@@ -44,7 +44,7 @@ struct wal_link {
 	/* this agent has sent a FRAME_WAL_CHECK */
 	bool greeted;
 	/* the peer has sent a FRAME_WAL_CHECK */
-	bool understands;
+	bool peer_greeted;
 	/* acknowledged WAL position that was last sent to the peer */
 	struct acknowledged told;
 	/* epoch of the last flush position sent */
@@ -108,8 +108,10 @@ struct agent_link {
 	/* Liveness of the link; see link_ping.h. */
 	monotime_t last_frame;
 	monotime_t unanswered_since; /* never = no ping is unanswered */
-	bool pinged, knows_pings;
 	bool silent; /* as of the last heartbeat, and nothing has come since */
+	/* The peer's release is "" until it has answered; see versions.h. */
+	char version[VERSION_MAX_LEN + 1];
+	monotime_t next_version_question;
 	struct wal_link wal;
 	struct history_link history;
 	struct peer_hello hello;
@@ -120,7 +122,6 @@ struct heard_store {
 	uint32_t member_id;
 	/* the member's agent start time and the generation of its store */
 	uint64_t agent_start, generation;
-	uint32_t level; /* the highest format level that it understands */
 	/* end of the member's WAL; 0 = unknown */
 	lsn_t wal;
 	/* the last frame on a link that has ended since */

@@ -235,8 +235,6 @@ struct command {
 			uint64_t generation; /* the new generation */
 			/* the only member that keeps its identity */
 			uint32_t survivor_id;
-			/* not encoded: raftio_force() first raises the level to it */
-			uint32_t level;
 			/* The rest belongs to CMD_SITE_GENERATION alone. */
 			int64_t last_heard_us;
 			uint32_t lost_count;
@@ -309,10 +307,9 @@ struct command {
 };
 
 /*
- * The first byte of a command is its format level.  command_encode() writes the
- * lowest level that has the command, and command_decode() reads levels up to
- * LEVEL_NEWEST (state.h).  The _at variants behave like a program of the given
- * level, for example in tests.
+ * The first byte of a command is its format level.  command_encode() writes
+ * LEVEL_NEWEST (state.h), and command_decode() reads all levels up to it.  The _at
+ * variants behave like a program of the given level, for example in tests.
  */
 void command_encode(const struct command *command, struct buf *buf);
 void command_encode_at(const struct command *command, uint32_t level,

@@ -119,19 +119,4 @@ struct decide_row {
 uint32_t decide_row_count(void);
 struct decide_row decide_row(uint32_t number);
 
-/* Has every member said that it does? */
-bool	decide_level_is_understood(const struct state *state,
-	    const struct view *view, uint32_t level);
-/* Returns false if the setting is required, and a member may not know it. */
-bool	decide_setting_is_understood(const struct state *state,
-	    const struct view *view, const struct setting_row *row);
-/*
- * May the level rise, and is that of use with those settings?  Then sets type,
- * level and why of the command.
- */
-bool	decide_next_level(const struct state *state, const struct view *view,
-	    const struct settings *settings, struct command *command);
-/* Makes the command that raises the level, without changing its time. */
-void	decide_level_command(uint32_t level, struct command *command);
-
 #endif

@@ -14,7 +14,6 @@ enum remedy_hold {
 	HOLD_TURN,  /* Something else comes first. */
 	HOLD_EXCUSE,
 	HOLD_WRITES, /* Commits that now succeed would wait. */
-	HOLD_LEVEL,  /* The format level cannot rise to store the order. */
 	HOLD_ASK,    /* reclone = ask */
 	HOLD_TOP     /* No remedy is left. */
 };

@@ -57,7 +57,6 @@ struct forming_facts {
 	uint32_t create;
 	bool is_listed; /* it has found itself among its peers */
 	bool has_state, has_data;
-	bool stores_finished;	       /* false for an agent of release 0.3.0 */
 	char cluster_id[ATTEMPT_SIZE]; /* of its state; "" = not known */
 	struct forming_record record;
 };

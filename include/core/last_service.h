@@ -18,7 +18,7 @@
 /* Identifies one unbroken time in which a primary accepted commits. */
 struct service_period {
 	uint64_t epoch; /* 0 = none is known */
-	/* start of the primary's agent; 0 = that agent is too old to tell */
+	/* start of the primary's agent; 0 only in a stamp of an earlier release */
 	uint64_t agent_start;
 	uint32_t number;
 };

@@ -66,14 +66,7 @@
 #define FILLED_15_MAX		767
 #define FILLED_MAX		1535
 
-/* Agents below format level 8 take no more than this. */
-#define SHORT_FRAME_MAX		131072
-#define SHORT_ENTRY_MAX		2048
+/* A setting that was stored below format level 8 is no longer than this. */
 #define SHORT_LINE_MAX		263
-#define SHORT_OPTIONS_MAX	767
-#define SHORT_QUERY_MAX		399
-#define SHORT_PLAN_MAX		1023
-#define SHORT_ARGS_MAX		1535
-#define SHORT_MAPPINGS_MAX	8
 
 #endif

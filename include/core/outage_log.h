@@ -5,9 +5,7 @@
  * an outage writes its entry, and no entry changes afterwards.  Agents can
  * therefore merge their lists in any order with the same result.
  *
- * The list is not part of the replicated state.  A new replicated field would
- * need a new format level, and a cluster that merely records an outage must
- * still be able to go back to the previous release.
+ * The list is not part of the replicated state.
  */
 #ifndef FAILOVERD_OUTAGE_LOG_H
 #define FAILOVERD_OUTAGE_LOG_H

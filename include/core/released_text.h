@@ -47,10 +47,6 @@ const char *released_copy_notes(const char *text);
 #define WORDS_REACHABLE	  " is reachable again"
 bool released_event_is(const char *text, const char *node, const char *words);
 
-/* Tests for a refusal of a connection: before, a node's name, and words. */
-bool released_refusal_is(const char *text, const char *before,
-    const char *words);
-
 /* Starts the text of a switchover that has named the transaction it waits for. */
 #define WORDS_WAITS "waits up to "
 bool job_has_named_transaction(const struct job *job);
@@ -74,15 +70,11 @@ const char *released_host_command(const char *text, size_t *len);
 size_t released_likeness(const char *old, const char *text);
 /* Returns true, and the file that it names, for an outcome of corrupt pages. */
 bool released_corrupt_file(const char *text, char file[256]);
-/* Tests a finding of failover-provision about a key of another manager. */
-bool released_is_not_kept(const char *text);
 /* These two test the message in a node's report. */
 bool released_names_command(const char *message);
 bool released_shows_progress(const char *message);
 /* Reads the amount in failover-copy's "...: 12 MB more must be free", or returns 0. */
 unsigned long released_missing_mb(const char *text);
-/* Writes the first quoted word of a refusal of config-set, or "". */
-void released_refused_setting(const char *text, char name[64]);
 /* Tests a message about the losses of a switchover, which may be NULL. */
 bool released_counts_sessions(const char *text);
 

@@ -29,19 +29,17 @@ enum setting_switch {
 	SWITCH_AUTO
 };
 
-/* These say how a setting is stored that has no place in a format level. */
-enum {
-	/* An agent that does not know the setting only passes it on. */
-	SETTING_OPTIONAL = 0,
-	/* An agent that does not know the setting must not take part. */
-	SETTING_REQUIRED = -1
-};
+/*
+ * The storage of a setting that has no place in a format level.  An agent that does
+ * not know the setting only passes it on.
+ */
+#define SETTING_OPTIONAL 0
 
 /*
  * The columns are the type and name of the member of struct settings, the name
  * for users, the storage, the values (see settings.c) and the help text.  The
  * storage of older settings is the format level that has a place for them; that
- * of a new one is SETTING_OPTIONAL or SETTING_REQUIRED.
+ * of a new one is SETTING_OPTIONAL.
  */
 /* clang-format off */
 #define SETTING_LIST(X)                                                        \

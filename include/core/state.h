@@ -32,9 +32,9 @@
 #include "core/state_watch.h"
 
 /*
- * The highest level of formats and entries that this program understands.
- * The cluster's own level (struct state) is what is written; it rises by an
- * entry once every member understands more, and never falls.
+ * The level of formats and entries that this program writes.  A stored state or
+ * entry may have a lower one, which changes how it is decoded and applied.  No
+ * other code reads a level, because a coordinator raises it before it decides.
  */
 #define LEVEL_NEWEST	8u
 #define LEVEL_ARCHIVE	2u	/* from here on there is a struct archived */
@@ -279,5 +279,10 @@ enum reign_phase state_phase(const struct state *state);
 /* The order of one member (order.h). */
 void	state_order(const struct state *state, uint32_t member_id,
 	    struct order *order);
+
+/* Returns true until an entry of LEVEL_COMMAND has been applied. */
+bool	state_awaits_level(const struct state *state);
+#define LEVEL_COMMAND \
+	(&(const struct command){ .type = CMD_LEVEL, .u.level = LEVEL_NEWEST })
 
 #endif

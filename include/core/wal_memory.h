@@ -146,8 +146,7 @@ bool wal_memory_may_send(const struct wal_memory *memory,
 enum wal_answer {
 	WAL_ANSWER_NO_LINK, /* the two agents are not connected */
 	WAL_ANSWER_PENDING,
-	WAL_ANSWER_SAME,     /* the primary has that record too */
-	WAL_ANSWER_OLD_AGENT /* the primary's agent is too old to compare */
+	WAL_ANSWER_SAME /* the primary has that record too */
 };
 
 /*

@@ -10,7 +10,7 @@
 #include "execute/server.h"
 
 /* Must be called at every heartbeat.  On the coordinator, it makes the CA. */
-void server_certificate_beat(struct server *server, const struct view *view);
+void server_certificate_beat(struct server *server);
 void server_certificate_fill_report(const struct server *server,
     struct report *report);
 void server_certificate_order(const struct server *server,

@@ -298,8 +298,6 @@ enum finding_judge {
 	    "WAL files are missing from the archive") \
 	X(archive_gap, WARNING, "events", \
 	    "WAL was lost for the archive within the last day") \
-	X(archive_untracked, WARNING, "", \
-	    "old agents may leave a gap in the archive") \
 	X(pgbackrest_version, WARNING, "", \
 	    "the node has another version of pgBackRest, or none") \
 	X(backups_missing, WARNING, "", "a restored cluster has no backups") \

@@ -14,6 +14,14 @@ extern const char version_commit[];
 
 #define VERSION_TEXT_MAX 96
 
+/* The oldest release whose programs work together with these. */
+#define VERSION_OLDEST "0.4.0"
+#define VERSION_WAY_ON                                                         \
+	"upgrade all nodes to " VERSION_OLDEST                                 \
+	" first, or stop all agents and start the new ones"
+
+bool version_is_too_old(const char *version);
+
 /*
  * Writes "0.2.0 (commit 1a2b3c4d)", or only the version if commit is "".
  * Returns text.

@@ -33,8 +33,7 @@ bool link_ping_is_pending(const struct local *local);
 /*
  * Returns whether there is a link to the node and the link is not silent.  A
  * link is silent once a ping has gone unanswered for `detect` or `election`,
- * whichever is longer.  Older agents do not answer pings, so they count as
- * reachable as long as their link is open.
+ * whichever is longer.
  */
 bool link_ping_reaches(const struct local *local, const char *node);
 

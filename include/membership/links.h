@@ -61,6 +61,9 @@ struct links {
 	struct callers callers;
 	/* the latest generation that a peer has named to a node without an id */
 	uint64_t next_generation;
+	/* the starts of the last agents that were too old; see versions.h */
+	uint64_t too_old[MEMBERS_MAX];
+	unsigned too_old_count;
 };
 
 /* Callbacks for the connection layer.  Their arg is the struct links. */

@@ -27,8 +27,6 @@ bool site_force_keeps_members(const struct local *local);
 void site_force_plan_alone(const struct local *local,
     const struct report *report, struct force_answer *own,
     struct force_plan *plan);
-/* Returns the format level that the cluster has after such a force-quorum. */
-uint32_t site_force_level_alone(const struct local *local);
 /*
  * Returns true if the answer of that node can go into this node's plan.  A node
  * that could go on from a later state is noted as the successor.

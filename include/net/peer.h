@@ -57,7 +57,6 @@ struct peer_hello {
 
 /* Why a link is refused, for the other agent.  Numbers stay for ever. */
 enum peer_refusal_code {
-	REFUSED_NO_CODE = 0,		/* only in a frame of an older agent */
 	REFUSED_OTHER = 1,		/* nothing to act upon */
 	REFUSED_NOT_A_MEMBER = 2,	/* no member has its name */
 	REFUSED_ANOTHER_MEMBER = 3,	/* its name has another member id now */
@@ -70,14 +69,6 @@ enum peer_refusal_code {
 	REFUSED_OTHER_CLUSTER = 10,	/* it belongs to another cluster */
 	REFUSED_FORCED_GUESSED = 11	/* never sent: 9, from an unproven peer */
 };
-
-/*
- * Older agents know no codes and search the text for these words.  So the text
- * of a refusal with one of these codes must contain them, and no other may.
- */
-#define WORDS_NOT_A_MEMBER	"is not a member of cluster"
-#define WORDS_ANOTHER_MEMBER	"is no longer member"
-#define WORDS_WENT_BACK		"has gone back in time"
 
 struct peer_refusal {
 	uint8_t code;		/* a newer agent may send any other number */
@@ -119,8 +110,8 @@ struct peer_callbacks {
 	void (*frame)(void *arg, const char *node, uint8_t type,
 	    const uint8_t *data, size_t len);
 	/*
-	 * That node, known by its certificate, would not have us.  The code is
-	 * never REFUSED_NO_CODE.  May be NULL.
+	 * That node, known by its certificate, would not have us.  May be
+	 * NULL.
 	 */
 	void (*refused)(void *arg, const char *node,
 	    const struct peer_refusal *refusal);

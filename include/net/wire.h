@@ -118,8 +118,6 @@ int	wire_get_hello(struct reader *reader, struct peer_hello *hello);
 /* A text that does not fit beside its code is cut. */
 void	wire_put_refused(struct buf *buf, const struct peer_refusal *refusal);
 int	wire_get_refused(struct reader *reader, struct peer_refusal *refusal);
-/* Its code; for one that came without, the code that its words stand for. */
-uint8_t	wire_refusal_code(const struct peer_refusal *refusal);
 void	wire_put_raft(struct buf *buf, const struct raft_message *message);
 /*
  * entries (RAFT_BATCH_MAX of them) and config receive what the message

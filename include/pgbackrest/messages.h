@@ -34,7 +34,6 @@
  *	mark		archive the primary's current WAL file
  *	pages		verify the page checksums of some files
  *	hazard		check the WAL that was written during the last backup
- *	weigh		list the logical slots, for an older failoverctl
  *	engine		run pgBackRest as the remote end of a connection
  */
 /* clang-format off */
@@ -64,8 +63,7 @@
 	X(TEST, "test")                                                        \
 	X(TRY_START, "try-start")                                              \
 	X(UNUSED, "unused")                                                    \
-	X(WALK, "walk")                                                        \
-	X(WEIGH, "weigh")
+	X(WALK, "walk")
 /* clang-format on */
 
 #define MESSAGE_VERB(name, text) VERB_##name,
@@ -112,7 +110,6 @@ enum backup_verb {
 	X(TEXT, shared_file, "witness", IF_SET)                                \
 	X(FLAG, reads_repository, "read", ONLY(PROBE))                         \
 	X(JSON, files, "files", IF_SET)                                        \
-	X(FLAG, forwarded, "here", IF_SET)                                     \
 	X(TEXT, command, "command", IF_SET)                                    \
 	X(FLAG, stdin_closes, "alone", IF_SET)                                 \
 	X(JSON, settings, "settings", INIT_VERBS)                              \
@@ -195,9 +192,8 @@ enum backup_verb {
 
 /*
  * What the next full backup deletes: the labels of backups, and a wal_expiry
- * for each archive that loses WAL.  retention states the rule as a sentence;
- * older releases do not send it.  warnings has sentences about a rule that
- * keeps too little or too much.
+ * for each archive that loses WAL.  retention states the rule as a sentence.
+ * warnings has sentences about a rule that keeps too little or too much.
  */
 /* clang-format off */
 #define BACKUP_EXPIRY_FIELDS(X)                                                \

@@ -53,7 +53,7 @@ int	probe_sql_replication_role(const char *verifier, char *sql,
 	" current_database(), 'CONNECT')"
 /* REPLICATION_ROLE may connect, whatever PUBLIC may.  -1: does not fit. */
 int	probe_sql_grant_connect(const char *database, char *sql, size_t size);
-/* failover-copy and an older agent's pg_rewind call these functions. */
+/* failover-copy calls these functions. */
 #define PROBE_SQL_GRANT_COPY(backup)					\
 	"GRANT EXECUTE ON FUNCTION " backup ","				\
 	" pg_catalog.pg_ls_dir(text, boolean, boolean),"		\

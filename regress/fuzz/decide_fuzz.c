@@ -205,6 +205,7 @@ static void
 pick_state(void)
 {
 	state_init(&state);
+	state.level = LEVEL_NEWEST;
 	state.generation = 1;
 	state.applied = 100;
 	state.version = 5;

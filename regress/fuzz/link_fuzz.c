@@ -200,7 +200,7 @@ fuzz_refused(void *arg, const char *node, const struct peer_refusal *refusal)
 	(void)arg;
 	assert(strcmp(node, "n1") == 0);
 	assert(strlen(refusal->text) < ERRMSG_MAX);
-	assert(refusal->code != REFUSED_NO_CODE);
+	assert(refusal->code != 0);
 }
 
 /* It is told once who it is, and by somebody who knows. */

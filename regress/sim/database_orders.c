@@ -33,25 +33,13 @@ submit(bool accepted)
 	return accepted;
 }
 
-/* The first attempt only raises the level. */
-static bool
-has_level(void)
-{
-	if (in.state->level >= LEVEL_RECOVERY)
-		return true;
-	if (decide_level_is_understood(in.state, in.view, LEVEL_RECOVERY))
-		propose(&(struct command){
-		    .type = CMD_LEVEL, .u.level = LEVEL_RECOVERY });
-	return false;
-}
-
 bool
 order_upgrade_start(const char *keep)
 {
 	const struct upgrade_plan plan = { .major = MODEL_NEW_MAJOR,
 		.max_pause_ms = MAX_PAUSE_MS };
 
-	if (!ask_coordinator() || !has_level() ||
+	if (!ask_coordinator() ||
 	    !submit(upgrade_judge_start(&in, &plan, keep, &verdict)))
 		return false;
 	upgrade_make_job(&in, 0, &verdict);
@@ -132,8 +120,7 @@ restorer(struct sim_event *event)
 bool
 order_restore_begin(struct node *node)
 {
-	if (!ask_coordinator() || !has_level() ||
-	    in.state->restore.step != RESTORE_NONE)
+	if (!ask_coordinator() || in.state->restore.step != RESTORE_NONE)
 		return false;
 	sim_plan(RESTORER_EVERY, restorer, node, LAYER_WORLD)->a =
 	    (uint64_t)(sim.now + 30 * SECOND);

@@ -15,14 +15,6 @@
 #define LONG_MS	    (ADMIT_SILENCE_MS + 10000)
 
 void
-machines_allow(void)
-{
-	propose(&(struct command){
-	    .type = CMD_LEVEL, .u.level = LEVEL_RECOVERY });
-	run_ms(500);
-}
-
-void
 machines_force(const struct node *node)
 {
 	struct command command = { .type = CMD_SECTION };
@@ -354,7 +346,7 @@ machines_come_and_go(void)
 	cluster_found();
 	clients_start();
 	until(has_coordinator, 60000, "a cluster");
-	machines_allow();
+	run_ms(500);
 	nemesis_start();
 	for (int64_t i = sim_between(1, 4); i > 0 && !sim.failed; i--) {
 		if (!snapshot.exists || sim_chance(300))

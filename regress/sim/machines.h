@@ -9,8 +9,6 @@
 
 #include "sim.h"
 
-/* Raises the format level to that of the join secret. */
-void machines_allow(void);
 /* Runs "failoverctl invite NAME --force" for the node's name. */
 void machines_force(const struct node *node);
 /*

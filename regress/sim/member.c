@@ -172,9 +172,6 @@ install(struct node *host, const struct state *state,
     const struct member *member)
 {
 	node_kill_agent(host);
-	/* The program is the coordinator's. */
-	if (host->level < sim.truth->level)
-		host->level = sim.truth->level;
 	store_model_wipe(host, false);
 	memcpy(host->key_hash, member->key_hash, KEY_HASH_LEN);
 	if (sim.options.has_operator)

@@ -635,32 +635,13 @@ revert_data(void)
 	snapshot_strike(somebody());
 }
 
-/* A level rises with its first use, once every member understands it. */
-static void
-use_next_level(void)
-{
-	struct command c = { .type = CMD_LEVEL, .u.level = LEVEL_NEWEST + 1 };
-	struct node *leader = coordinator();
-
-	if (leader != NULL && leader->state->level < c.u.level &&
-	    decide_level_is_understood(leader->state,
-	    &leader->agent->coordinator.view, c.u.level))
-		consensus_propose(leader, &c, NULL);
-}
-
-/* A new program, understood by those that have it as well. */
 static void
 upgrade_agent(void)
 {
 	struct node *node = somebody();
 
-	if (node->level > LEVEL_NEWEST) {
-		use_next_level();
-		return;
-	}
 	sim_say(node, "its program is upgraded");
 	node_kill_agent(node);
-	node->level = LEVEL_NEWEST + 1;
 	sim_plan(sim_between(50 * MS, SECOND), agent_starts, node,
 	    LAYER_WORLD);
 }

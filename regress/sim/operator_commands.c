@@ -60,7 +60,7 @@ rotate_certificate(struct node *node, const json_t *args)
 		consensus_propose(node, &command, NULL);
 }
 
-/* The first attempt may only raise the format level. */
+/* A second attempt may do without a way back. */
 static void
 start_upgrade(struct node *node, const json_t *args)
 {

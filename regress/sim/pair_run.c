@@ -214,8 +214,6 @@ make_world(const struct pair *pair)
 	use_default_timers();
 	for (uint32_t i = 0; i < sim.node_count; i++)
 		sim.nodes[i]->stop_slow = SHUTDOWN_TAKES;
-	propose(&(struct command){
-	    .type = CMD_LEVEL, .u.level = LEVEL_NEWEST });
 	run_ms(500);
 	if (pair->first->prepare != NULL)
 		pair->first->prepare();

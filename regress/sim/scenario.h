@@ -192,7 +192,7 @@
 	/* scenario_silence.c */					\
 	X(vanished_together) X(target_seals_slowly)			\
 	X(target_lost_under_seal) X(silent_links)			\
-	X(links_of_older_agents) X(loss_after_last_heard)		\
+	X(loss_after_last_heard)					\
 	/* scenario_forecast.c */					\
 	X(forecast_without_majority) X(forecast_timeouts)		\
 	X(forecast_slow_preferred) X(forecast_cut_link)			\

@@ -17,7 +17,7 @@ static void
 begin(uint32_t nodes, uint32_t witnesses)
 {
 	world_with(nodes, witnesses, DURABILITY_REQUIRED, FAILOVER_WAIT_SEAL);
-	machines_allow();
+	run_ms(500);
 }
 
 static bool
@@ -238,7 +238,7 @@ void
 scenario_admit_awaited_site(void)
 {
 	site_world("eew", DURABILITY_PREFERRED, false);
-	machines_allow();
+	run_ms(500);
 	machines_force(N(3));
 	site_power_off('e');
 	site_power_off('w');
@@ -255,7 +255,7 @@ lose_last_copy(void)
 	struct node *behind;
 
 	world_with(3, 1, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
-	machines_allow();
+	run_ms(500);
 	machine = primary();
 	behind = standby(0);
 	node_crash_host(behind);
@@ -305,7 +305,7 @@ void
 scenario_admit_other_site(void)
 {
 	site_world("ewn", DURABILITY_REQUIRED, true);
-	machines_allow();
+	run_ms(500);
 	rebuild_in('e', N(3), false);
 	run_ms(LONG_MS);
 	expect(sim.truth->sync.count == 1 &&
@@ -326,7 +326,7 @@ roll_names(uint32_t has_sites)
 		site_world("ewn", DURABILITY_PREFERRED, false);
 	else
 		world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
-	machines_allow();
+	run_ms(500);
 	for (uint32_t i = 1; i <= 3 && !sim.failed; i++) {
 		rebuild_in(N(i)->site[0], N(i + 3), false);
 		run_ms(LONG_MS);

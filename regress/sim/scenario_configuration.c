@@ -27,11 +27,7 @@ change(uint64_t version, uint8_t mark, uint32_t holder_count)
 static void
 configurable_world(void)
 {
-	struct command c = { .type = CMD_LEVEL,
-		.u.level = LEVEL_CONFIGURATION };
-
 	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
-	propose(&c);
 	run_ms(200);
 }
 

@@ -9,13 +9,8 @@ static struct node *old, *first, *second;
 static void
 begin(int durability)
 {
-	struct command command;
-
 	world(3, durability, FAILOVER_WAIT_SEAL);
-	run_ms(3000);
-	decide_level_command(LEVEL_RECOVERY, &command);
-	propose(&command);
-	run_ms(500);
+	run_ms(3500);
 	old = primary();
 	first = standby(0);
 	second = standby(1);

@@ -178,6 +178,8 @@ scenario_alone_is_not_stopped(void)
 	struct settings defaults;
 
 	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
+	/* A remedy would end the stall. */
+	set("clone_timeout", 120000);
 	stall(standby(0));
 	stall(standby(1));
 	until(is_degraded, 3000, "the primary goes on alone");

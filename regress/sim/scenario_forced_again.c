@@ -339,8 +339,6 @@ scenario_forced_primary_has_backups(void)
 	uint32_t other_timeline, last;
 
 	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
-	propose(&(struct command){
-	    .type = CMD_LEVEL, .u.level = LEVEL_NEWEST });
 	set_line("archive_command", "push %p");
 	propose(&(struct command){ .type = CMD_REPOSITORY,
 	    .u.repository.spec = { .place = "/backups", .stanza = "c" } });

@@ -424,86 +424,30 @@ write_entries(uint32_t count)
 	}
 }
 
-/* A command that needs the next level, as request_awaits_level() treats it. */
-static void
-use_next_level(void)
-{
-	struct command c = { .type = CMD_LEVEL, .u.level = LEVEL_NEXT };
-	const struct node *leader = coordinator();
-
-	expect(leader != NULL, "a coordinator");
-	if (leader != NULL && decide_level_is_understood(leader->state,
-	    &leader->agent->coordinator.view, LEVEL_NEXT))
-		propose(&c);
-}
-
-/* All hosts run again, but the agent of that one. */
-static void
-boot_but(struct node *away)
-{
-	uint32_t i;
-
-	for (i = 0; i < sim.node_count; i++)
-		node_boot_host(sim.nodes[i]);
-	node_kill_agent(away);
-	until(has_coordinator, 5000, "a coordinator");
-	run_ms(5000);
-}
-
-/* One member after the other; then the first use raises the level. */
+/* A later release raises the level, and this one is left behind on one node. */
 void
 scenario_levels(void)
 {
-	char line[SHORT_LINE_MAX + 2] = "/";
-	uint32_t i;
-
 	world(3, DURABILITY_AUTO, FAILOVER_WAIT_SEAL);
+	expect(sim.truth->level == LEVEL_NEWEST, "the coordinator's own level");
 	old = spare_standby();
-	memset(line + 1, 'x', SHORT_LINE_MAX);
-	set_line("clone_command", line);
-	run_ms(1000);
-	expect(sim.truth->settings.clone_command[0] == '\0',
-	    "a long text waits for its level");
-	for (i = 0; i < 3; i++)
+	for (uint32_t i = 0; i < 3; i++)
 		if (sim.nodes[i] != old) {
 			upgrade(sim.nodes[i], LEVEL_NEXT);
 			run_ms(3000);
 		}
-	use_next_level();
-	write_entries(8);
-	expect(sim.truth->level == 1 && !node_is_halted(old),
-	    "nothing is above what one does not understand");
-	/* Nor when that one is away, and the coordinator is new. */
-	node_kill_agent(old);
-	until(has_coordinator, 5000, "a coordinator");
-	if (sim.failed)
-		return;
-	node_crash_host(coordinator());
-	run_ms(200);
-	boot_but(old);
-	use_next_level();
-	write_entries(8);
-	expect(sim.truth->level == 1, "nor is anything while it is away");
-	node_start_agent(old);
-	run_ms(3000);
-	upgrade(old, LEVEL_NEXT);
-	run_ms(5000);
-	expect(sim.truth->level == 1, "the level does not rise by itself");
-	use_next_level();
-	until(is_level_next, 5000, "the level rises with its first use");
-	set_line("clone_command", line);
 	propose(&(struct command){ .type = CMD_SECTION,
 	    .u.row = { .tag = SECTION_COUNT, .key = "k", .value = "v" } });
 	write_entries(8);
-	expect(strcmp(old->state->settings.clone_command, line) == 0 &&
-	    old->state->sections.len > 0,
-	    "a long text and an unknown row reach the others");
-	/* The old program once more, with a log that it cannot read. */
-	upgrade(old, LEVEL_NEWEST);
+	expect(old->state->sections.len > 0 && !node_is_halted(old),
+	    "an unknown row reaches the others");
+	propose(&(struct command){ .type = CMD_LEVEL, .u.level = LEVEL_NEXT });
+	until(is_level_next, 5000, "the next level");
 	until(is_halted, 5000, "it takes no part");
 	write_entries(8);
 	expect(coordinator() != NULL && is_serving(), "the others go on");
-	expect(node_is_halted(old) && old->state->level == 1, "it stays out");
+	expect(node_is_halted(old) && old->state->level == LEVEL_NEWEST,
+	    "it stays out");
 	upgrade(old, LEVEL_NEXT);
 	end_well();
 }

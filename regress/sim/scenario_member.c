@@ -252,8 +252,10 @@ scenario_removed_returns(void)
 	expect(gone->agent->local.removed && gone->pg.run == PG_OFF &&
 	    gone->pgdisk.exists, "it stops, and keeps its data");
 	memcpy(target.address, gone->address, sizeof(gone->address));
-	peers_model_set_targets(&primary()->world, &target, 1);
-	for (int ms = 0; ms < 100; ms++) {
+	for (int ms = 0; ms < 1000; ms++) {
+		/* The agent sets its own targets again now and then. */
+		if (ms % 100 == 0)
+			peers_model_set_targets(&primary()->world, &target, 1);
 		run_ms(1);
 		expect(gone->agent->local.removed, "a call does not undo that");
 	}

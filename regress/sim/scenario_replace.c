@@ -67,8 +67,6 @@ prepare(enum operation operation, int durability)
 	model_archive_start();
 	set_line("archive_command", "push %p");
 	until(has_archive, 20000, "an archive");
-	propose(&(struct command){
-	    .type = CMD_LEVEL, .u.level = LEVEL_RECOVERY });
 	run_ms(200);
 	old = primary();
 	follower = standby(0);

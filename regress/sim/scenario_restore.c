@@ -68,14 +68,12 @@ say(enum restore_change change, struct restore news)
 static void
 make_copy(bool on_primary)
 {
-	struct command level = { .type = CMD_LEVEL, .u.level = LEVEL_BACKUP };
 	uint32_t record;
 
 	world_with(3, 0, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
 	model_archive_start();
 	set_line("archive_command", "push %p");
 	until(has_archive, 20000, "an archive");
-	propose(&level);
 	old = primary();
 	holder = on_primary ? old : spare_standby();
 	record = old->pgdisk.flushed;

@@ -113,31 +113,6 @@ scenario_silent_links(void)
 	end_well();
 }
 
-static bool
-drop_pings(struct net_message *m)
-{
-	return m->kind != NET_FRAME || m->b != FRAME_PING;
-}
-
-/* Older agents, which do not support pings, are not mistaken for lost. */
-void
-scenario_links_of_older_agents(void)
-{
-	struct node *node;
-
-	sim.script = drop_pings;
-	world(5, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
-	coordinate_from(standby(0));
-	node = standby(1);
-	sim.clients_rest = true;
-	run_ms(3000);
-	link_ping_all(&node->agent->local);
-	run_ms(700);
-	expect(reached_by(node) == 4, "every open link counts");
-	sim.clients_rest = false;
-	end_well();
-}
-
 /* ---- the estimate of a loss ---- */
 
 static bool

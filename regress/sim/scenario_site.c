@@ -240,8 +240,6 @@ scenario_site_near(void)
 
 	site_world("ewn", DURABILITY_PREFERRED, false);
 	set("lease", 5000);
-	decide_level_command(LEVEL_RECOVERY, &command);
-	propose(&command);
 	command_set_setting(&command, setting_named(SETTING_SITE_DISTANCE),
 	    &sim.truth->settings, &(struct settings){ .sites_are_near = true });
 	propose(&command);

@@ -17,8 +17,6 @@ scenario_tls_outlasts_failures(void)
 	struct node *last, *old;
 
 	world(3, DURABILITY_AUTO, FAILOVER_WAIT_SEAL);
-	propose(&(struct command){
-	    .type = CMD_LEVEL, .u.level = LEVEL_RECOVERY });
 	last = standby(1);
 	last->tls.is_unknown = true;
 	run_ms(1000);

@@ -106,13 +106,10 @@ choose_roles(bool keeps)
 static void
 begin_with(uint32_t nodes, int durability, bool keeps)
 {
-	struct command level = { .type = CMD_LEVEL, .u.level = LEVEL_UPGRADE };
-
 	world(nodes, durability, FAILOVER_WAIT_SEAL);
 	model_archive_start();
 	set_line("archive_command", "push %p");
 	until(has_archive, 20000, "an archive");
-	propose(&level);
 	run_ms(200);
 	choose_roles(keeps);
 }
@@ -486,7 +483,18 @@ scenario_rollback_drops_slots(void)
 	sweep(VICTIMS * 3, rollback_with_slot);
 }
 
-/* The operator upgrades, rolls back and finishes, whatever is broken. */
+/* The command refuses an upgrade while a standby has yet to follow the last one. */
+static bool
+all_have_followed(void)
+{
+	for (uint32_t i = 0; i < sim.node_count; i++)
+		if (model_upgrade_identifier(&sim.nodes[i]->pgdisk) !=
+		    sim.truth->system_identifier)
+			return false;
+	return true;
+}
+
+/* The operator upgrades, rolls back and finishes, whatever else is broken. */
 static void
 act_as_operator(void)
 {
@@ -494,7 +502,7 @@ act_as_operator(void)
 		return;
 	if (!is_finished())
 		order(is_upgraded() ? UPGRADE_ROLL_BACK : UPGRADE_FINISH);
-	else {
+	else if (all_have_followed()) {
 		choose_roles(true);
 		propose_upgrade();
 	}

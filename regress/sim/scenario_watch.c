@@ -127,10 +127,7 @@ expect_untouched(const struct node *node)
 static void
 allow_watching(void)
 {
-	struct command c = { .type = CMD_LEVEL, .u.level = LEVEL_WATCH };
-
 	world(3, DURABILITY_PREFERRED, FAILOVER_WAIT_SEAL);
-	propose(&c);
 	run_ms(200);
 }
 

@@ -35,10 +35,6 @@ record(void)
 static void
 open_window(void)
 {
-	struct command level = { 0 };
-
-	decide_level_command(LEVEL_RECOVERY, &level);
-	propose(&level);
 	facts = (struct window_facts){ .times = { 1600000000, 1800000000 } };
 	steps_begun = 0;
 	memset(hosts, 0, sizeof(hosts));

@@ -710,7 +710,7 @@ sub test_requests
 	stop_agents();
 }
 
-# Letter case and units as people type them; old agents get what they know.
+# Letter case and units as people type them.
 sub test_typed
 {
 	agent(result(0, 'ok', data => {}));
@@ -730,9 +730,8 @@ sub test_typed
 	    {conf}, { 'postgresql.listen_addresses' => '*' },
 	    'quotes are quotes');
 	is((requests())[0]{args}{copy}{compress}, 'zstd', 'a word');
-	is(sent('clone-standby', 'n2', '--max-rate', $_->[0])->{args}{copy}
-	    {max_rate}, $_->[1], "--max-rate $_->[0]") for [ '32M', '32M' ],
-	    [ '32MB', '32768k' ], [ '1.5 g', '1572864k' ], [ '512', '512' ];
+	is(sent('clone-standby', 'n2', '--max-rate', $_)->{args}{copy}
+	    {max_rate}, $_, "--max-rate $_") for '32M', '1.5 g';
 	is(sent(qw(pause --for 30 min))->{args}{for}, 1800, 'without quotes');
 	is(sent(qw(switchover --yes --at 2037-03-01 02:30 n2))->{args}{at},
 	    2119487400_000000, '... a date, too');

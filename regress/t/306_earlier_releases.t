@@ -1,7 +1,6 @@
-# 306: clusters of the second and third release are upgraded agent by agent
-# while a client writes. The primary moves between old and new agents in both
-# directions, no acknowledged row is lost, and a backup taken by the old
-# release is restored.
+# 306: a cluster of each release loses power while a client writes, and starts with
+# the present programs.  It has its rows, settings and history, and its backup can be
+# restored.  Before that, a release that is too old refuses to be upgraded in place.
 #
 # Group: releases
 # Needs: root history pgbackrest
@@ -13,74 +12,77 @@ use FindBin;
 use lib "$FindBin::Bin/lib";
 use Test::More;
 
+use FailoverdTest qw(slurp);
 use Host;
 use ReleaseTest;
 
-sub upgrade_from
+my $way_on = qr/0\.4\.0 first, or stop all agents and start the new ones/;
+
+# The witness gets the new agent, so the others keep their majority.
+sub refuses_mixing
 {
-	my ($release, $shares_settings) = @_;
-	my $t = ReleaseTest->new(nodes => 2)->up($release);
-	my $ledger = $t->ledger({ rate => 10 });
+	my ($t, $ledger) = @_;
+	my $w1 = $t->node('w1');
+
+	like($w1->said('agent-restart'), qr/^exit 3.*$way_on/, 'agent-restart refuses');
+	ok(!$t->is_upgraded($w1), '... and the old agent stays');
+	$w1->kill9('agent');
+	$w1->start;
+	for my $node ($w1, $t->node('n1')) {
+		ok($t->wait_until(sub { slurp($node->state_dir . '/failoverd.log') =~ /too old.*$way_on/ },
+		    30, 'the refusal'), 'a new agent is kept apart, and ' . $node->name . ' logs the way on');
+	}
+	ok($ledger->wait_more(5, 60), '... while the client writes');
+}
+
+sub take_backup
+{
+	my ($t, $ledger) = @_;
 
 	$t->done('the release takes a backup', 'backup', 'setup',
 	    'w1:' . $t->node('w1')->dir . '/backups', '--yes');
 	$t->wait_until(sub { $t->listed->[0]{windows}[0]{from_us} < 1e6 * time },
 	    30, 'the first second that can be restored') or die "no backup\n";
 	$t->goes_on($ledger, 'the release');
-	my $before_upgrade = BackupTest::moment();
+	my $moment = BackupTest::moment();
 	$t->done('... and archives its WAL', qw(restore --to latest --dry-run));
+	return $moment;
+}
+
+sub start_after
+{
+	my ($commit) = @_;
+	my $t = ReleaseTest->new(nodes => 2)->up(Host::release($commit));
+	my $ledger = $t->ledger({ rate => 10 });
+
+	$t->wait_coordinator_moved;
+	$t->done('a setting', qw(config set lag_warn=77MB));
+	my $moment = $commit ne '1f9e58d' && take_backup($t, $ledger);
+	my ($next) = grep { $_ ne $t->primary } $t->data_nodes;
+	$t->wait_sync($next) or die "$next is not synchronous\n";
+	$t->done('a switchover', 'switchover', $next, '--yes');
+	$t->goes_on($ledger, 'the release');
+	my $epoch = $t->wait_healthy->{epoch};
 
 	$t->install($ENV{FAILOVERD_BUILD});
-	my $old = $t->primary;
-	my ($new) = grep { $_ ne $old } $t->data_nodes;
-	$t->upgrade($ledger, $new);
-	if ($shares_settings) {
-		$t->done('a shared setting beside an older agent',
-		    qw(config set work_mem=5MB));
-		is($t->sql($_, 'SHOW work_mem'), '5MB', "... is in effect on $_")
-		    for $old, $new;
-	} else {
-		$t->refused('a shared setting beside an older agent', qr/older/,
-		    qw(config set work_mem=5MB));
-	}
-
-	$t->wait_sync($new) or die "$new is not synchronous\n";
-	$t->done('a switchover to the new agent', 'switchover', $new, '--yes');
-	$t->goes_on($ledger, 'an old standby follows a new primary');
-
-	$t->wait_sync($old) or die "$old is not synchronous\n";
-	$t->kill9($new, 'host');
-	ok($t->wait_status(sub { ($_[0]{primary} // '') eq $old }, 60,
-	    "$old as primary"),
-	    'old agents replace the new primary when its host fails');
-	$t->start($new);
-	$t->goes_on($ledger, 'a new standby follows an old primary');
-
-	my $started = 'SELECT pg_postmaster_start_time()';
-	my $server = $t->sql($old, $started);
-	$t->upgrade($ledger, $_) for 'w1', $old;
-	my $upgraded = FailoverdTest::now();
+	refuses_mixing($t, $ledger) if $commit ne '3732519d';
+	$t->restart_all;
+	$t->goes_on($ledger, 'the present programs');
 	$ledger->stop;
-	is_deeply([ $ledger->lost($t->primary) ], [],
-	    'every acknowledged row is there once');
-	is_deeply([ $ledger->of_two_primaries ], [], 'no two primaries acknowledged');
+	is_deeply([ $ledger->lost($t->primary) ], [], 'every acknowledged row is there once');
+	like($t->ctl_text(qw(config show)), qr/lag_warn +77 ?MB/, 'the setting is kept');
+	like($t->ctl_text('history'), qr/-> $next +$epoch switchover/, '... and the history');
+	$t->done('a command that needs the newest format', qw(silence disk n1 --for 1h));
+	if ($moment) {
+		my $rows = $t->committed_by($moment);
 
-	my $rows = $t->committed_by($before_upgrade);
-	like($rows, qr/^[1-9]\d*\|/, 'the client had written before the upgrade');
-	$t->copy_has('the time before the upgrade', $rows, $before_upgrade);
-	$t->cancel;
-
-	# The lease that the old agent has obtained would hide for a while that the
-	# new agent does not renew it.
-	my $lease_s = $t->{settings}{lease} =~ s/s\z//r;
-	$t->wait_until(sub { FailoverdTest::now() > $upgraded + $lease_s },
-	    $lease_s, 'the end of the old lease');
-	$t->barrier;
-	is($t->sql($old, $started), $server, 'the primary outlives the old lease');
+		like($rows, qr/^[1-9]\d*\|/, 'the client had written before the upgrade');
+		$t->copy_has('the time before the upgrade', $rows, $moment);
+		$t->cancel;
+	}
 	$t->down if Test::More->builder->is_passing;
 }
 
-subtest 'the second release' => sub { upgrade_from(Host::second_release(), 0) };
-subtest 'the third release' => sub { upgrade_from(Host::third_release(), 1) };
+subtest $_ => \&start_after, $_ for qw(1f9e58d 292a987 c45ce670 c20b0bff 3732519d);
 
 done_testing;

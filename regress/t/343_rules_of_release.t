@@ -43,7 +43,8 @@ all_say('4MB', 'the same edit on all nodes is in effect');
 upgrade('n1');
 ok($t->wait_until(sub { $t->ctl_text('events') =~ /now\s+apply\s+to\s+all/ }, 60,
     'the event'), 'the upgraded primary shares its rules');
-$t->succeeds(qw(config set temp_buffers=9MB));
+# Only the released agent takes that command while the versions are mixed.
+like($t->node('n3')->said(qw(config set temp_buffers=9MB)), qr/^exit 0/, 'another change');
 is_deeply([ glob $t->dir . '/n?/data/*.replaced-*' ], [], 'no edit was undone');
 
 spew($t->path('n1', 'pg_hba.conf'), $hba);
@@ -54,7 +55,7 @@ $t->wait_healthy or die "not healthy\n";
 spew($t->path($_, 'pg_hba.conf'), RULE . "\n$hba") for qw(n1 n2 n3);
 all_say('4MB', 'all nodes are edited under an old primary');
 $t->succeeds(qw(switchover n2 --yes));
-$t->succeeds(qw(config unset temp_buffers));
+like($t->node('n3')->said(qw(config unset temp_buffers)), qr/^exit 0/, 'another change');
 all_say('4MB', 'its successor does not return to the stale list');
 
 done_testing();

@@ -1,5 +1,5 @@
 # 457: tests the first screen of the web UI, and its history, with data that a
-# cluster seldom has: long names, many warnings, outages and older agents.
+# cluster seldom has: long names, many warnings and outages.
 # t/451 tests the same screen through real faults.
 #
 # Group: operations
@@ -129,24 +129,6 @@ END
 	    qr/1 MB 512 kB 0 (?:\d\d:\d[05] )+Time in UTC\+5:30/,
 	    'a graph has two axes and the zone');
 	$t->is_tidy('the history');
-};
-
-subtest 'an older coordinator' => sub {
-	show_changed(<<'END');
-delete s.writes;
-delete s.uri;
-delete s.nodes[0].connections;
-delete s.nodes[0].write_transactions_per_s;
-delete d.outages;
-delete d.availability;
-s.next = { node: "n2", text: "n2, 0 bytes at risk" };
-s.warnings = [{ text: "Failover is paused.", command: "failoverctl resume" }]
-END
-	like($browser->text('#writes'), qr/Cannot tell .* older version/,
-	    'the page does not guess');
-	like($browser->text('#next'), qr/Failover n2, 0 bytes at risk/, 'its forecast');
-	like($browser->text('#warnings'), qr/Run: failoverctl resume/, 'its warning');
-	unlike($browser->text('body'), qr/undefined|NaN|null/, 'nothing else is missed');
 };
 
 is(join("\n", $browser->complaints), '', 'no error, dialog or broken policy');

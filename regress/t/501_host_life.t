@@ -1,5 +1,5 @@
 # 501: an administrator maintains the hosts while a client writes. A cluster of
-# the first release is upgraded host by host, one by "make install" and the
+# the last release is upgraded host by host, one by "make install" and the
 # others by the Debian package, so both versions run side by side for a while.
 # That must neither restart PostgreSQL nor cause a write to be refused. When all
 # hosts have moved to the package, no program of the old installation runs, and
@@ -21,23 +21,20 @@ use Host;
 use HostClient;
 use Package;
 
-# --- A cluster of the first release -----------------------------------------
+# --- A cluster of the last release -----------------------------------------
 
-my ($old, $deb) = (Host::first_release(), Package::current());
+my ($old, $deb) = (Host::release('3732519d'), Package::current());
 my $lan = Host::lan(main => 0, apt => 1, sees => [$old]);
 my @hosts = my ($n1, $n2, $n3) = $lan->hosts(qw(n1 n2 n3));
 $_->root_ok("make -sC $old/build install && systemctl enable --now \\
     failoverd.path && systemctl enable failoverd") for @hosts;
-# In the first release, PostgreSQL accepts remote connections only if
-# listen_addresses is set explicitly.
-$lan->cluster(@hosts, { more => "--conf postgresql.listen_addresses='*'" });
+$lan->cluster(@hosts);
 my $archive = '/var/lib/postgresql/archive';
 $_->postgres_ok("mkdir $archive"), $_->sql('ALTER SYSTEM SET archive_mode = on')
     for @hosts;
 
-# Waits until the coordinator role has moved away from the primary's node,
-# because the first release refuses commands during that move. Returns the
-# primary.
+# Waits until the coordinator role has moved away from the primary's node.
+# Returns the primary.
 sub settle
 {
 	my $status;
@@ -57,7 +54,7 @@ $n1->postgres_ok('failoverctl config set '
     . "archive_command='/usr/local/bin/failoverd-archive -d $archive %p %f'");
 $n1->postgres_ok('failoverctl switchover n1 --yes') if $restarted ne 'n1';
 my $client = HostClient->start($lan, $n1, @hosts);
-$client->goes_on('a cluster of the first release');
+$client->goes_on('a cluster of the last release');
 
 # --- The upgrade ------------------------------------------------------------
 
@@ -102,8 +99,8 @@ for my $host ($n3, $n2) {
 	my ($exit, undef, $err) =
 	    $n1->postgres('failoverctl clone-standby n4 --observe /x');
 
-	like("$exit: $err", qr/^3: .*(?:not every member|all members must)/,
-	    'nothing is observed beside an old agent');
+	like("$exit: $err", qr/^3: .*until the\s+upgrade/s,
+	    'no node is added beside an old agent');
 	move_to_package($host);
 }
 move_to_package($n1);
@@ -165,7 +162,9 @@ $n2->postgres_ok('failoverctl remove n3 --yes');
 is($exit, 0, 'one is detached') or diag($out, $err);
 ($exit, $out) = Package::apt($n3, 'apt purge failoverd');
 is($exit, 0, '... and purged') or diag($out);
-is($n3->root_ok('find /etc /usr -name "failover*"'), '',
+# The gateway and the documents of "make install" are not the package's.
+is($n3->root_ok('find /etc /usr -name "failover*" \\( -type l -o -name failoverctl '
+    . '-o -path "*/sbin/*" -o -path "*/lib/failoverd/*" \\)'), '',
     '... with the links that stood in for the old programs');
 
 done_testing;

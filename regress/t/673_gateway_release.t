@@ -1,5 +1,5 @@
-# 673: gateways and agents of version 0.3.0 work with the present ones, in both
-# directions and during an upgrade.
+# 673: gateways and agents of version 0.4.0 work with the present ones, in both
+# directions and during an upgrade.  What a gateway of any release has stored is read.
 #
 # Group: releases
 # Needs: root history haproxy pgbouncer
@@ -43,7 +43,7 @@ sub both_follow
 	return;
 }
 
-install(Host::release('c20b0bff') . '/build', $_) for $bin, $released;
+install(Host::release('3732519d') . '/build', $_) for $bin, $released;
 install($present, $t->scratch('present'));
 local $ENV{FAILOVERD_BINDIR} = $bin;
 $t->up->wait_settled;
@@ -59,13 +59,21 @@ for my $node ($t->nodes) {
 	both_follow('once ' . $node->name . ' is upgraded');
 }
 ok($t->wait_status(sub {
-	return 'new ok, old unchecked' eq join ', ', sort map { "$_->{name} $_->{path}" } @{$_[0]{gateways}};
-}, 30, 'both paths'), 'only the new gateway is listed as ok');
+	return 'new ok, old ok' eq join ', ', sort map { "$_->{name} $_->{path}" } @{$_[0]{gateways}};
+}, 30, 'both paths'), 'both gateways are listed as ok');
 unlike($t->log_of($_), qr/has a problem|no longer a member/, "$_ has raised no alarm") for qw(new old);
 
-$t->stop_gateway('old');
-start_with($bin, 'old', $file, "listen = 6000;\n");
-ok($t->leads_to('primary', 'port=6000'), 'a new gateway starts from what a released one has stored');
-unlike($t->log_of('old'), qr/damaged/, '... and can read it');
+for my $commit (qw(3732519d c20b0bff)) {
+	my $name = "of-$commit";
+
+	$t->stop_gateway($commit eq '3732519d' ? 'old' : 'of-3732519d');
+	install(Host::release($commit) . '/build', $released);
+	start_with($released, $name, $file, "listen = 6000;\n");
+	$t->leads_to('primary', 'port=6000') or die "the gateway of $commit does not work\n";
+	$t->stop_gateway($name);
+	start_with($bin, $name, $file, "listen = 6000;\n");
+	ok($t->leads_to('primary', 'port=6000'), "a new gateway starts from what $commit has stored");
+	unlike($t->log_of($name), qr/damaged/, '... and can read it');
+}
 
 done_testing;

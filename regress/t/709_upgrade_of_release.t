@@ -1,6 +1,6 @@
 # 709: a cluster of the third release has shared configuration, sites, backups and
-# an unfinished major upgrade.  Its agents are upgraded one by one while a client
-# writes.  The new agents keep all of that, and finish the major upgrade.
+# an unfinished major upgrade.  It loses power while a client writes, and starts with
+# the present programs.  They keep all of that, and finish the major upgrade.
 #
 # Group: releases
 # Needs: root history pgbackrest
@@ -18,10 +18,9 @@ use ReleaseTest;
 use UpgradeTest qw(step);
 
 my ($old, $new) = ($UpgradeTest::old, $UpgradeTest::new);
-my $t = ReleaseTest->new(nodes => 3)->up(Host::third_release());
+my $t = ReleaseTest->new(nodes => 3)->up(Host::release('c45ce670'));
 my %site = (n1 => 'east', n2 => 'west', n3 => 'east', w1 => 'north');
 my $major_sql = q{current_setting('server_version_num')::int / 10000};
-my @silence = qw(silence disk n1 --for 1h);
 my ($ledger, %moment);
 
 sub settle { return $t->wait_healthy || die "the cluster is not healthy\n" }
@@ -93,25 +92,18 @@ step('the release begins a major upgrade', sub {
 	$t->goes_on($ledger, 'the release');
 });
 
-step('old and new agents side by side', sub {
+step('the present programs start', sub {
 	$t->install($ENV{FAILOVERD_BUILD});
-	$t->upgrade($ledger, 'n3', stopped => 1);
-	$t->upgrade($ledger, 'n2');
+	$t->restart_all;
+	$t->goes_on($ledger, 'the present programs');
 	$t->done('a shared setting', qw(config set work_mem=8MB));
-	switch_over('n2', 'a switchover to a new agent');
+	switch_over(settle()->{primary} eq 'n1' ? 'n2' : 'n1', 'a switchover');
 	$t->done('a backup', 'backup');
-	switch_over('n1', 'a switchover to an old agent');
-	$t->upgrade($ledger, 'n1');
-	# The words depend on whether the last old agent is the coordinator.
-	$t->refused('a change that w1 could not read',
-	    qr/run this version|does not know the command/, @silence);
-	$t->upgrade($ledger, 'w1');
 	is_unfinished();
 	is_configured('8MB', 'n1', 'n2');
 });
 
 step('the new agents keep the ways back', sub {
-	$t->done('the change that needs the new format', @silence);
 	$t->done('all agents read their state again', qw(agent-restart --rolling));
 	is_unfinished();
 	for my $major ($old, $new) {

@@ -24,7 +24,6 @@ my $command = "while test -e $hang; do sleep 1; done; test -f %p";
 $t->done('the settings', qw(config set max_standby_streaming_delay=-1 max_prepared_transactions=2 --yes));
 $t->sql($_, 'ALTER SYSTEM SET archive_mode = on') for 'n1', 'n2';
 $t->done('a restart', qw(restart --rolling --yes));
-$t->done('a change that raises the format level', qw(config set events_kept=6000));
 my $primary = $t->wait_healthy->{primary};
 my $standby = $primary eq 'n1' ? 'n2' : 'n1';
 my $started_sql = 'SELECT pg_postmaster_start_time()';

@@ -1,6 +1,6 @@
 # 739: hosts install the packages from a signed apt repository, and README's commands
 # are typed there.  An application writes through a power cut, and gets a dropped table
-# back.  The same repository then upgrades a cluster of the third release under load.
+# back.  The same repository then upgrades a cluster of 0.2.0 under load, through 0.4.0.
 #
 # Group: releases
 # Needs: root hosts history build-essential debhelper apt-utils gnupg
@@ -18,7 +18,8 @@ use HostClient;
 use Manual;
 use Package;
 
-my ($old, $new) = (Package::released(Host::third_release()), Package::current());
+my @old = map { Package::released(Host::release($_)) } qw(c45ce670 3732519d);
+my $new = Package::current();
 my ($suite) = $new =~ /\+(deb\d+)_/;
 my $dir = tempdir(DIR => $ENV{FAILOVERD_BUILD}, CLEANUP => 1);
 my $psql = 'psql -XAtq postgresql://shop:secret@127.0.0.1/shop -c';
@@ -26,7 +27,7 @@ my ($section) = Host::slurp("$ENV{FAILOVERD_SRC}/README.md") =~ /^### By hand$(.
 my @blocks = map { s/10\.0\.0\./10.77.0./gr } Manual::code_blocks($section);
 
 chmod 0755, $dir;
-Package::repository("$dir/apt", $old, $new, Package::gateway($new));
+Package::repository("$dir/apt", @old, $new, Package::gateway($new));
 
 # Debian's own sources cannot be reached, so their lists stay as they are.
 sub add_repository
@@ -109,7 +110,7 @@ subtest 'a new cluster' => sub {
 	$_->power_off for $app, @nodes;
 };
 
-subtest 'a cluster of the third release' => sub {
+subtest 'a cluster of 0.2.0' => sub {
 	my $lan = Host::lan(apt => 1, main => 0);
 	my @nodes = my ($n1, $n2, $n3) = $lan->hosts(qw(n1 n2 n3));
 	my $starts = sub { [ map { $_->sql('SELECT pg_postmaster_start_time()') } @nodes ] };
@@ -122,11 +123,16 @@ subtest 'a cluster of the third release' => sub {
 	my $client = HostClient->start($lan, $n1, @nodes);
 	$client->goes_on('a client writes');
 	my ($before, $mark) = ($starts->(), $client->mark);
-	for my $host ($n2, $n1, $n3) {
-		like($host->root_ok($agent), qr/ 0\.2\.0/, $host->name . ' runs the old agent');
-		as_root($host, 'apt install failoverd');
-		like($host->root_ok($agent), qr/ \Q$version/, '... and then the new one');
-		$client->goes_on('... and the client goes on');
+	like(join('', $n2->root('apt install --yes failoverd')), qr/^100.*0\.4\.0 first, or stop/s,
+	    'the package refuses to replace a running agent that is too old');
+	like($n2->root_ok("$agent && failoverctl --version"), qr/ 0\.2\.0.* 0\.2\.0/s,
+	    '... which stays, with its programs');
+	for my $step ([ '0.4.0', "=0.4.0-1+$suite" ], [ $version, '' ]) {
+		for my $host ($n2, $n1, $n3) {
+			as_root($host, "apt install failoverd$step->[1]");
+			like($host->root_ok($agent), qr/ \Q$step->[0]/, $host->name . " runs $step->[0]");
+			$client->goes_on('... and the client goes on');
+		}
 	}
 	is_deeply($starts->(), $before, 'PostgreSQL has not restarted');
 	$client->none_refused($mark, 'during the upgrade');

@@ -1,4 +1,4 @@
-# 812: a cluster of version 0.3.0 with a pooling gateway, backups and copies of a
+# 812: a cluster of version 0.4.0 with a pooling gateway, backups and copies of a
 # logical slot is upgraded while a client writes, the gateway first or last.  No request
 # fails, and no commit is missing from the database, the slot or a restore.
 #
@@ -16,7 +16,7 @@ use BackupTest;
 use GatewayTest;
 use Host;
 
-my $released = Host::release('c20b0bff') . '/build';
+my $released = Host::release('3732519d') . '/build';
 my $present = $ENV{FAILOVERD_BINDIR} // $ENV{FAILOVERD_BUILD};
 
 sub install

@@ -176,14 +176,10 @@ accepts(const struct peer_hello *hello, const uint8_t *key_hash)
 	return peer->accept(&other.links, hello, key_hash, &refusal);
 }
 
-/* Has it this code, and would its words say the same without one? */
 static bool
 refused_as(uint8_t code)
 {
-	struct peer_refusal words = refusal;
-
-	words.code = REFUSED_NO_CODE;
-	return refusal.code == code && wire_refusal_code(&words) == code;
+	return refusal.code == code;
 }
 
 /* What `other` answers a caller; "" when it accepts. */
@@ -339,9 +335,7 @@ test_other_reasons(void)
 {
 	static const struct peer_refusal reasons[] = {
 		{ REFUSED_OTHER, "the key of \"n3\" is not the one pinned" },
-		{ REFUSED_OTHER, "\"n3\" " WORDS_NOT_A_MEMBER " \"sales\"" },
-		{ REFUSED_OTHER, "\"n3\" " WORDS_ANOTHER_MEMBER " 3" },
-		{ REFUSED_OTHER, "the state of \"n3\" " WORDS_WENT_BACK ":" },
+		{ REFUSED_OTHER, "\"n3\" is not a member of cluster \"sales\"" },
 		{ UINT8_MAX, "a code of a newer agent" },
 	};
 	size_t i;
@@ -367,8 +361,10 @@ test_another_member(void)
 	ok(!accepts(&hello, key) && refusal.code == REFUSED_WENT_BACK_ALONE,
 	    "with the member's key it is an old state: %s", refusal.text);
 	hello.level = LEVEL_UPGRADE;
-	ok(!accepts(&hello, key) && refused_as(REFUSED_WENT_BACK),
-	    "an older agent gets the code that it knows");
+	ok(!accepts(&hello, key) && refused_as(REFUSED_OTHER) &&
+	    strstr(refusal.text, "0.4.0 first, or stop all agents") != NULL,
+	    "an agent of an earlier format level is told the way on");
+	hello.level = LEVEL_NEWEST;
 	other.local.state.members[SELF - 1].key_hash[0] ^= 1;
 	ok(!accepts(&hello, key) && refused_as(REFUSED_ANOTHER_MEMBER),
 	    "an id that is over: %s", refusal.text);
@@ -530,11 +526,6 @@ test_went_back(void)
 	hello.store_generation = 20;
 	ok(accepts(&hello, key),
 	    "it is back where it was");
-	hello.level = 0;
-	ok(!accepts(&hello, key) &&
-	    refused_as(REFUSED_OTHER) &&
-	    strstr(refusal.text, "install a newer failoverd") != NULL,
-	    "a program below the level of the cluster: %s", refusal.text);
 
 	away(3);
 	peer->refused(&agent.links, "n9", &went_back);

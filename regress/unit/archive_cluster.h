@@ -29,13 +29,8 @@ note(struct wal_range wal, bool lost)
 static inline void
 archive_start(void)
 {
-	struct command c;
-
 	cluster_start(3);
 	set_line("archive_command", "push %p");
-	c = command_of(CMD_LEVEL);
-	c.u.level = LEVEL_ARCHIVE;
-	apply(&c);
 }
 
 /*

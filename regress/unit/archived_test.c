@@ -42,6 +42,7 @@ static void
 test_one_timeline(void)
 {
 	cluster_start(3);
+	w.state.level = 1;
 	set_line("archive_command", "push %p");
 	ok(!note(segments(1, 3, 4), false), "nothing is noted at level 1");
 	archive_start();

@@ -463,10 +463,8 @@ archive_gaps(void)
 }
 
 static void
-archive_untracked(void)
+backups_missing(void)
 {
-	SET(w.state.settings.archive_command, "cp %p /archive/%f");
-	w.state.level = 1;
 	agent.checker.lacks_backups = true;
 }
 
@@ -526,7 +524,7 @@ static const struct {
 	STATE(observed), STATE(stayed_behind), STATE(two_sites),
 	STATE(site_lost), STATE(late_commits), STATE(virtual_ip),
 	STATE(virtual_ip_missing), STATE(backed_up), STATE(backups_fail),
-	STATE(corrupt_pages), STATE(archive_gaps), STATE(archive_untracked),
+	STATE(corrupt_pages), STATE(archive_gaps), STATE(backups_missing),
 	STATE(clone_advised), STATE(clone_refused)
 };
 /* clang-format on */

@@ -73,8 +73,6 @@ test_requests(void)
 	    .verb = VERB_PREPARE, .needs_server = true);
 	WRITES(backup_request, "{'verb':'pages','files':{}}",
 	    .verb = VERB_PAGES, .files = empty);
-	WRITES(backup_request, "{'verb':'weigh','here':true}",
-	    .verb = VERB_WEIGH, .forwarded = true);
 	WRITES(backup_request, "{'verb':'engine','command':'c'}",
 	    .verb = VERB_ENGINE, .command = "c");
 	WRITES(backup_request,

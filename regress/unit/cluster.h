@@ -532,6 +532,7 @@ cluster_found(bool witness_third, uint32_t count)
 	snprintf(c.u.bootstrap.first.name,
 	    sizeof(c.u.bootstrap.first.name), "n1");
 	apply(&c);
+	w.state.level = LEVEL_NEWEST;
 	for (i = 2; i <= count; i++) {
 		snprintf(name, sizeof(name), "n%u", i);
 		set_phase(add_member(name, !(witness_third && i == 3)),

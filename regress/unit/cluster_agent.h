@@ -92,6 +92,7 @@ agent_start(void)
 	agent.calls.report = agent_report;
 	agent.raftio.world = agent.local.world = &agent.world;
 	agent.local.raftio = &agent.raftio;
+	agent.raftio.state = &agent.local.state;
 	agent.local.conf.has_postgresql = true;
 	memcpy(agent.local.conf.cluster, w.state.cluster,
 	    sizeof(w.state.cluster));

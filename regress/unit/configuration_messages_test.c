@@ -66,7 +66,7 @@ test_answers(json_t *object, json_t *list)
 	    .id = object, .cluster = "c", .primary = "n1", .next_member = 4,
 	    .has_repository = true, .nodes = list);
 	WRITES(config_member,
-	    "{'name':'n1','data':true,'heard':true,'older':false,'observed':"
+	    "{'name':'n1','data':true,'heard':true,'observed':"
 	    "false,'running':false}",
 	    .name = "n1", .has_data = true, .is_reachable = true);
 	WRITES(config_piece, "{'piece':'','size':0,'digest':''}", .piece = "",

@@ -16,21 +16,17 @@ static struct repository *const repository = &w.state.repositories[0];
 WRAP(void, raftio_propose, struct raftio *raftio, const struct command *command,
     raftio_done_fn *done, void *arg)
 {
-	if (command_level(command) <= w.state.level)
-		apply(command);
+	apply(command);
 }
 
 static void
-start(uint32_t level_of_last_agent)
+start(void)
 {
 	cluster_start(NODES);
-	w.state.level = LEVEL_BACKUP;
-	for (uint32_t id = 1; id <= NODES; id++) {
+	w.state.level = LEVEL_NEWEST;
+	for (uint32_t id = 1; id <= NODES; id++)
 		shorten_format(member_of(id)->name, NAME_MAX_LEN + 1,
 		    "orders-production-frankfurt-db%u", id);
-		report_of(id)->level = id < NODES ? LEVEL_RECOVERY :
-						    level_of_last_agent;
-	}
 	say_all();
 	shorten_copy(repository->spec.place, PLACE_MAX_LEN, "/mnt/backups");
 	w.state.archived.trial = TRIAL_NOT_YET + 1;
@@ -65,7 +61,7 @@ verify(unsigned corrupt, bool sends_nodes)
 	/* The node repeats its report, also after that has had its effect. */
 	for (int i = 0; i < 3; i++) {
 		agent_follow();
-		backups_propose_report(&agent.local, &w.view, report);
+		backups_propose_report(&agent.local, report);
 	}
 	json_decref(report);
 	json_decref(nodes);
@@ -104,16 +100,14 @@ main(void)
 	const unsigned all = (1U << (NODES + 1)) - 2, seven = all & ~2U;
 	char file[256] = "";
 
-	start(LEVEL_RECOVERY);
+	start();
 	verify(1U << 2 | 1U << 3, true);
 	is_int(recognized(), 1U << 2 | 1U << 3,
 	    "two nodes fit into the sentence");
-	is_int(w.state.level, LEVEL_BACKUP, "... so the format level stays");
 
 	verify(seven, true);
 	ok(strstr(repository->walk.text, "...") != NULL, "seven do not fit");
 	is_int(recognized(), seven, "... but all are recognized");
-	is_int(w.state.level, LEVEL_RECOVERY, "... for which the level rises");
 	ok(released_corrupt_file(repository->walk.text, file),
 	    "the file is known");
 	is_text(file, "base/5/16384", "... by its whole name");
@@ -123,14 +117,6 @@ main(void)
 	is_int(recognized(), seven & ~(1U << 4),
 	    "a repaired node is forgotten, although the sentence is the same");
 	verify(1U << 5, false);
-	is_int(recognized(), 1U << 5, "an older agent sends only the sentence");
-
-	start(LEVEL_RECOVERY - 1);
-	verify(seven, true);
-	ok(w.state.level == LEVEL_BACKUP &&
-		repository->run.backup_job == BACKUP_JOB_NONE &&
-		recognized() != 0,
-	    "beside an older agent, the verification ends with the sentence "
-	    "alone");
+	is_int(recognized(), 1U << 5, "without a list, the sentence counts");
 	return done_testing();
 }

@@ -19,11 +19,7 @@ part_of(uint32_t id)
 static void
 begin(void)
 {
-	struct command rise = command_of(CMD_LEVEL);
-
 	cluster_start(3);
-	rise.u.level = LEVEL_RECOVERY;
-	apply(&rise);
 	for (uint32_t id = 1; id <= 3; id++)
 		*part_of(id) = (struct report_integrity){ .pages = PAGES_SOUND,
 			.asked_us = SATURDAY_US - DAY_US };

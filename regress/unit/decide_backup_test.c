@@ -89,9 +89,6 @@ set_repository(const char *place)
 	struct repository_spec *spec = &c.u.repository.spec;
 
 	archive_start();
-	c = command_of(CMD_LEVEL);
-	c.u.level = LEVEL_BACKUP;
-	apply(&c);
 	c = command_of(CMD_REPOSITORY);
 	c.time_us = SUNDAY_US - 12 * HOUR_US;
 	*spec = (struct repository_spec){ .stanza = "sales",

@@ -76,7 +76,8 @@ test_refusals(void)
 	    "... or may have ended in WAL that the primary has not tried");
 	health_of(3)->admitted_lsn.value = HERE;
 	say_all();
-	ok(carry_out(CMD_JOB_START), "it is not: a switchover begins");
+	ok(carry_out(CMD_SECTION) && carry_out(CMD_JOB_START),
+	    "it is not: that is recorded, and a switchover begins");
 	end = command_of(CMD_JOB_END);
 	end.u.job_step.id = w.state.jobs[w.state.job_count - 1].id;
 	end.u.job_step.status = JOB_FAILED;
@@ -95,6 +96,13 @@ leave_free(uint32_t id, uint64_t mb, int64_t ms)
 	say_all();
 }
 
+/* A replacement is recorded before it begins. */
+static int
+wanted_after_record(void)
+{
+	return carry_out(CMD_SECTION) ? (int)wanted() : -1;
+}
+
 static void
 test_full_disk(void)
 {
@@ -104,7 +112,8 @@ test_full_disk(void)
 	leave_free(1, 0, 600);
 	is_int(wanted(), CMD_NONE, "a disk that is full for moments is borne");
 	leave_free(1, 0, 600);
-	is_int(wanted(), CMD_SEAL, "one that stays full causes a failover");
+	is_int(wanted_after_record(), CMD_SEAL,
+	    "one that stays full causes a failover");
 	leave_free(2, 20, 0);
 	leave_free(3, 20, 0);
 	is_int(wanted(), CMD_NONE, "... but not to a nearly full standby");
@@ -112,7 +121,8 @@ test_full_disk(void)
 	begin();
 	start_job(JOB_SWITCHOVER, JOB_STEP_PREPARE, 2, false);
 	leave_free(1, 0, 1200);
-	is_int(wanted(), CMD_SEAL, "a switchover's checkpoint is not awaited");
+	is_int(wanted_after_record(), CMD_SEAL,
+	    "a switchover's checkpoint is not awaited");
 }
 
 /* The restart waits for n3, which is lost. */
@@ -133,10 +143,11 @@ test_beside_restart(int durability)
 	ok(apply(&c), "a restart waits for a standby");
 	leave_free(1, 0, 1200);
 	if (durability != DURABILITY_ASYNC) {
-		is_int(wanted(), CMD_SEAL, "  but a full disk does not");
+		is_int(wanted_after_record(), CMD_SEAL,
+		    "  but a full disk does not");
 		return;
 	}
-	ok(carry_out(CMD_JOB_END),
+	ok(carry_out(CMD_SECTION) && carry_out(CMD_JOB_END),
 	    "  and ends if a failover could lose commits");
 	is_int(wanted(), CMD_JOB_START, "  so that a switchover can begin");
 }

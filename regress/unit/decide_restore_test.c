@@ -22,12 +22,7 @@ say_of_copy(enum restore_change change, struct restore news)
 static void
 make_copy(void)
 {
-	struct command c;
-
 	archive_start();
-	c = command_of(CMD_LEVEL);
-	c.u.level = LEVEL_BACKUP;
-	apply(&c);
 	note(segments(1, 1, 4), false);
 	say_of_copy(RESTORE_BEGIN,
 	    (struct restore){ .member_id = 3, .timeline = 6 });

@@ -49,9 +49,6 @@ start(void)
 	struct command c;
 
 	archive_start();
-	c = command_of(CMD_LEVEL);
-	c.u.level = LEVEL_UPGRADE;
-	apply(&c);
 	note(segments(1, 1, 4), false);
 	order(UPGRADE_PLAN);
 	c = command_of(CMD_JOB_START);

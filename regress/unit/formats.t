@@ -15,8 +15,7 @@ my $source = $ENV{FAILOVERD_SRC} || '.';
 # What shows the format; .vN is added.
 my %fixtures = (
 	'src/net/wire_link.c FORCED_VERSION' => [ 'frame-hello', 'frame-welcome' ],
-	'src/net/wire_refused.c REFUSED_VERSION' => [ 'frame-refused',
-	    'frame-refused-code' ],
+	'src/net/wire_refused.c REFUSED_VERSION' => [ 'frame-refused-code' ],
 	'src/net/wire_link.c SITE_VERSION' => [ 'frame-site' ],
 	'src/net/wire_link.c MARK_VERSION' => [ 'frame-log-mark' ],
 	'src/net/wire_link.c PING_VERSION' => [ 'frame-ping' ],

@@ -217,13 +217,6 @@ test_opening(void)
 	N(1)->is_paused = N(2)->is_paused = true;
 	ok(!run_on() && !admits(N(0)),
 	    "no node opens the cluster before a majority knows that it may");
-
-	world_begin(3);
-	N(1)->facts.stores_finished = N(2)->facts.stores_finished = false;
-	for (unsigned i = 0; i < 10000 && !N(0)->facts.record.is_finished; i++)
-		move(N(i % 3));
-	take_round(N(0));
-	ok(admits(N(0)), "agents of an earlier release are not waited for");
 }
 
 /* ---- random faults ---- */

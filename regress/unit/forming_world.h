@@ -135,7 +135,6 @@ rebuild(unsigned entry)
 	m->facts.major = world.listed[entry] != NULL ?
 	    world.listed[entry]->facts.major :
 	    17;
-	m->facts.stores_finished = true;
 	snprintf(m->facts.node, sizeof(m->facts.node), "n%u", entry);
 	list(m);
 	start(m);

@@ -19,12 +19,7 @@ change(uint32_t id, uint8_t next)
 static void
 start_ours(void)
 {
-	struct command c;
-
 	cluster_start(3);
-	c = command_of(CMD_LEVEL);
-	c.u.level = LEVEL_WATCH;
-	apply(&c);
 }
 
 static void

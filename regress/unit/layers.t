@@ -276,6 +276,14 @@ none('no program decides by the wording of our own messages',
 is(join('|', grep { !$sought{$_} } sort keys %may_seek), '',
     'all words that may be sought still are');
 
+# --- format levels ------------------------------------------------------------
+
+none('only the codec and state_apply() read the format level of a state',
+    map { ("$_ reads a format level" => 'a coordinator has raised it') }
+    grep { !m{^src/core/state/|^include/core/(?:state|command)\w*\.h} &&
+    $text{$_} =~ /\bLEVEL_(?:ARCHIVE|BACKUP|WATCH|CONFIGURATION|SITES|UPGRADE|RECOVERY)\b|
+    (?:state|report)(?:\.|->)level\b(?!\ =)/x && $_ ne 'src/net/wire.c' } keys %folder);
+
 # --- paths --------------------------------------------------------------------
 
 # So long a precision is meant for a path or an error; see path.h and shorten.h.

@@ -50,7 +50,7 @@ my %internal = map { $_ => 1 } qw(TEXT_MAX_LEN ERRMSG_MAX ENTRY_DATA_MAX
     RAFT_LOG_MAX RAFT_BATCH_MAX SNAPSHOT_MAX FRAME_MAX COVERS_MAX REVOKED_MAX
     WALSENDERS_MAX LOST_SLOTS_MAX ARCHIVED_MAX ARCHIVE_NOTES_MAX
     ARCHIVE_GAPS_MAX ARCHIVE_ERROR_MAX OUTCOME_MAX_LEN SLOTS_TEXT_MAX
-    VERSION_MAX_LEN PENDING_MAX_LEN TRACE_MAX SHORT_FRAME_MAX SHORT_ENTRY_MAX);
+    VERSION_MAX_LEN PENDING_MAX_LEN TRACE_MAX SHORT_LINE_MAX);
 is_deeply([ grep { !$listed{$_} && !$internal{$_} }
     map { slurp("$source/include/$_") =~ /^#define (\w+_MAX\w*)/mg }
     qw(core/limits.h lib/conf.h) ], [], 'no other limit is missing');

@@ -51,14 +51,16 @@ hear_ping(bool is_answer)
 }
 
 static void
-test_older_agent(void)
+test_new_link(void)
 {
 	link_ping_all(&local);
 	is_int(questions, 1, "the link is pinged");
-	ok(!link_ping_is_pending(&local), "an older agent is not awaited");
+	ok(link_ping_is_pending(&local), "its answer is awaited");
 	pass_ms(60000);
-	ok(link_ping_reaches(&local, "n2"), "... and its open link counts");
-	ok(!link_ping_reaches(&local, "n3"), "a node without a link does not");
+	ok(!link_ping_reaches(&local, "n2"),
+	    "a link that never answers is silent");
+	ok(!link_ping_reaches(&local, "n3"),
+	    "a node without a link is not reached");
 }
 
 static void
@@ -95,7 +97,7 @@ main(void)
 	local.link_count = 1;
 	snprintf(n2->node, sizeof(n2->node), "n2");
 	pass_ms(1000);
-	test_older_agent();
+	test_new_link();
 	test_silence();
 	return done_testing();
 }

@@ -83,8 +83,6 @@ test_restart(void)
 		    LISTS("n1", "") "," LISTS("n2", "'cdc'"), "in-place" },
 		{ "the agent's copy of a slot that has gained it",
 		    LISTS("n1", "'cdc'") "," LISTS("n2", ""), "in-place" },
-		{ "a copy on a standby with a released agent",
-		    LISTS("n1", "'cdc'") "," HAS("n2", SLOT), "switchover" },
 		{ "a slot and a silent standby",
 		    HAS("n1", SLOT) ",'n2':{'error':'x'}", "in-place" },
 		{ "a slot that is never copied", HAS("n1", PLAIN_SLOT),

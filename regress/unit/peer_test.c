@@ -1054,11 +1054,11 @@ test_servers(void)
 	until(r.got_len > 5);
 	ok(r.got_len > 5 && r.got[4] == FRAME_HELLO,
 	    "a seed gets the hello first");
-	raw_send(&r, FRAME_REFUSED, "\1\0\32\"n1\" is no longer member 5", 29);
+	raw_send(&r, FRAME_REFUSED, "\1\0\12[003] gone", 13);
 	until(r.ended);
 	ok(r.ended && a.ups == 0, "and may refuse us");
 	is_int(a.refusal.code, REFUSED_ANOTHER_MEMBER,
-	    "the words of an older agent arrive as a code");
+	    "with a code");
 	raw_close(&r);
 	agent_end(&a);
 	SSL_CTX_free(foreign);
@@ -1440,28 +1440,6 @@ cleanup(void)
 	rmdir(dir);
 }
 
-static void
-test_older_peer(void)
-{
-	SSL_CTX *ctx = context("ca", "n3", "n3");
-	struct peer_hello hello = hello_of("n3");
-	struct agent a;
-	struct raw r;
-
-	hello.level = 7;
-	agent_start(&a, "n1", "n1", "127.0.0.1");
-	raw_connect(&r, ctx, a.port);
-	raw_hello(&r, &hello);
-	until(peers_is_up(a.peers, "n3"));
-	r.paused = true;
-	is_int(send_from(&a, "n3", 40, 131073), -1,
-	    "an agent of level 7 gets no frame that it would refuse");
-	is_int(send_from(&a, "n3", 40, 131072), 0, "but the largest that it takes");
-	raw_close(&r);
-	agent_end(&a);
-	SSL_CTX_free(ctx);
-}
-
 int
 main(void)
 {
@@ -1494,7 +1472,6 @@ main(void)
 	test_targets();
 	test_copied_host();
 	test_expired();
-	test_older_peer();
 	test_flood();
 	test_accepts_in_turns();
 	test_flood_from_same_host();

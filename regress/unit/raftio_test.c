@@ -676,6 +676,8 @@ test_founding(void)
 	ok(until(nodes[1].state.reign_count == 1 && leader() == 1),
 	    "and leads to a cluster");
 	is_text(nodes[1].state.cluster, "sales", "of this name");
+	is_int(nodes[1].state.level, LEVEL_NEWEST,
+	    "whose format level is raised before anything may be decided");
 	is_int(raftio_raft(nodes[1].raftio)->election_ms, 300,
 	    "whose times are taken over");
 	ok(propose_events(3), "which accepts commands");

@@ -20,7 +20,6 @@ static struct node {
 	int64_t at_s[REMEDY_KINDS];
 	unsigned count;
 } nodes[4];
-static uint32_t levels[4] = { 0, LEVEL_NEWEST, LEVEL_NEWEST, LEVEL_NEWEST };
 static int64_t elapsed_ms;
 static lsn_t
     step; /* by which n2's replay and the primary's WAL move at each look */
@@ -44,7 +43,6 @@ look(uint32_t id)
 		remedy = REMEDY_CLONE;
 	if (node->at_s[remedy] == 0)
 		node->at_s[remedy] = elapsed_ms / 1000;
-	report_of(id)->level = levels[id];
 	report_of(id)->more.remedy = node->watch.found;
 }
 
@@ -202,12 +200,6 @@ test_standby_limits(void)
 	run_s(600);
 	ok(strongest(2) == REMEDY_RESTART && hold_of(2) == HOLD_ASK,
 	    "reclone = ask leaves the clone to the operator");
-
-	levels[3] = LEVEL_UPGRADE;
-	begin();
-	run_s(600);
-	is_int(hold_of(2), HOLD_LEVEL, "an old member is not shut out");
-	levels[3] = LEVEL_NEWEST;
 
 	begin();
 	nodes[2].facts.is_blocked = true;

@@ -70,15 +70,6 @@ test_strays(void)
 	expect(KILLED, "another one");
 	report.strays = 0;
 	expect("", "a new agent counts from 0");
-
-	begin();
-	report.strays = 1;
-	told(KILLED, EVENT_REPEAT_US - 1);
-	expect("", "a new coordinator does not repeat it");
-	begin();
-	report.strays = 1;
-	told(KILLED, EVENT_REPEAT_US);
-	expect(KILLED, "... unless that was long ago");
 }
 
 static void
@@ -149,6 +140,12 @@ test_divergence_and_hba(void)
 	report.divergences = 1;
 	report.divergent_bytes = 4096;
 	report.divergent_commits = 3;
+	report.more.counted.divergences_us = NOW_US;
+	told(
+	    "n2: 3 transactions, 4096 bytes of WAL were never on the new "
+	    "primary "
+	    "and are rewound",
+	    0);
 	report.space[SPACE_WAL].level = SPACE_STUCK;
 	snprintf(report.hba_error, sizeof(report.hba_error), "line 3");
 	expect("", "without a report before, nothing has changed");

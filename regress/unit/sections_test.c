@@ -88,7 +88,6 @@ test_required(void)
 		{ SECTION_SETTINGS, true, 0, "events_kept", "all" },
 		{ SECTION_SETTINGS, true, 0, "lease", "9s" },
 	};
-	const struct setting_row required = { .storage = SETTING_REQUIRED };
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct section_row row = rows[i];
@@ -106,13 +105,6 @@ test_required(void)
 		ok(!survives_snapshot() && strstr(errmsg, row.key) != NULL,
 		    "a snapshot that requires it is refused");
 	}
-	start(LEVEL_RECOVERY);
-	ok(decide_setting_is_understood(&w.state, &w.view, &required),
-	    "agents of one version can get a required setting");
-	w.reports[3].agent_version[0] = 'x';
-	say(3);
-	ok(!decide_setting_is_understood(&w.state, &w.view, &required),
-	    "those of two versions cannot");
 }
 
 static void
@@ -136,39 +128,22 @@ test_keyed_setting(void)
 	is_int(w.state.settings.events_kept, 5000, "and is in force");
 }
 
-/* The lengths are those that the released agents can read. */
+/* Stored entries that create a cluster must give it the level that they gave it. */
 static void
 test_long_texts(void)
 {
 	static struct command c;
-	const struct {
-		uint8_t type;
-		char *text;
-		size_t len;
-	} cases[] = {
-		{ CMD_SETTING, c.u.setting.line, 263 },
-		{ CMD_BOOTSTRAP, c.u.bootstrap.settings.archive_command, 263 },
-		{ CMD_BOOTSTRAP, c.u.bootstrap.settings.restore_command, 263 },
-		{ CMD_BOOTSTRAP, c.u.bootstrap.settings.clone_command, 263 },
-		{ CMD_REPOSITORY, c.u.repository.spec.options, 767 },
-		{ CMD_REPOSITORY, c.u.repository.spec.query, 399 },
-		{ CMD_RESTORE, c.u.restore.restore.plan, 1023 },
-		{ CMD_JOB_START, c.u.job.args, 1535 },
-	};
-	uint8_t bytes[ENTRY_DATA_MAX];
-	struct buf buf;
+	struct settings *const settings = &c.u.bootstrap.settings;
+	char *const texts[] = { settings->archive_command,
+		settings->restore_command, settings->clone_command };
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		for (size_t more = 0; more <= 1; more++) {
-			memset(&c, 0, sizeof(c));
-			c.type = cases[i].type;
-			memset(cases[i].text, 'x', cases[i].len + more);
-			buf_init(&buf, bytes, sizeof(bytes));
-			command_encode_at(&c, LEVEL_UPGRADE, &buf);
-			ok(buf.failed == more &&
-				(command_level(&c) == LEVEL_RECOVERY) == more,
-			    "the level of a %s with %zu bytes",
-			    command_name(c.type), cases[i].len + more);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+		for (size_t len = 263; len <= 264; len++) {
+			c = (struct command){ .type = CMD_BOOTSTRAP };
+			memset(texts[i], 'x', len);
+			ok(command_level(&c) ==
+				(len == 263 ? 1 : LEVEL_RECOVERY),
+			    "the first level with a command of %zu bytes", len);
 		}
 }
 

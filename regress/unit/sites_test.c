@@ -23,6 +23,7 @@ test_effect(void)
 	char names[SITE_TEXT_MAX];
 
 	cluster_start(3);
+	w.state.level = LEVEL_CONFIGURATION;
 	ok(!set_site(1, "east"), "a site needs the format level");
 	w.state.level = LEVEL_SITES;
 	ok(set_site(1, "east") && !sites_in_effect(&w.state),

@@ -39,6 +39,7 @@ main(void)
 	uint64_t events;
 
 	cluster_start(3);
+	w.state.level = LEVEL_WATCH;
 	ok(!change(1, false, 1, 2), "a change needs level 5");
 	w.state.level = LEVEL_CONFIGURATION;
 	ok(!change(1, true, 0, 0), "there is nothing to take back at first");

@@ -1543,7 +1543,7 @@ test_full_state(void)
 	for (uint32_t i = 0; i < JOBS_MAX; i++)
 		longest(w.state.jobs[i].args, sizeof(w.state.jobs[i].args));
 	len = encode_state(&w.state);
-	ok(len > SHORT_FRAME_MAX && len <= bound,
+	ok(len > 131072 && len <= bound,
 	    "with all arrays full it takes %zu bytes", len);
 	ok(RAFT_MESSAGE_MAX <= FRAME_MAX, "and a snapshot fits in a frame");
 }

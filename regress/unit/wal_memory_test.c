@@ -88,8 +88,7 @@ test_may_follow(void)
 	    "a reverted standby waits until the primary has compared its WAL");
 	ok(!may_follow(AT(1, EARLY), WAL_ANSWER_NO_LINK, 3600000),
 	    "a reverted standby never streams while it cannot ask the primary");
-	ok(may_follow(AT(1, EARLY), WAL_ANSWER_PENDING, 2000) &&
-		may_follow(AT(1, EARLY), WAL_ANSWER_OLD_AGENT, 0),
+	ok(may_follow(AT(1, EARLY), WAL_ANSWER_PENDING, 2000),
 	    "a reverted standby streams if the primary cannot compare");
 	ok(!may_follow(AT(0, 0), WAL_ANSWER_NO_LINK, 1999) &&
 		may_follow(AT(0, 0), WAL_ANSWER_NO_LINK, 2000),

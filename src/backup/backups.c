@@ -23,8 +23,8 @@
 #define FEED_AGAIN_MS	 5000
 
 struct backups *
-backups_new(struct server *server, const struct view *view,
-    const struct node_asker *asker, const char *program)
+backups_new(struct server *server, const struct node_asker *asker,
+    const char *program)
 {
 	struct backups *backups = calloc(1, sizeof(*backups));
 	unsigned i;
@@ -33,7 +33,6 @@ backups_new(struct server *server, const struct view *view,
 		return NULL;
 	backups->local = server->local;
 	backups->server = server;
-	backups->view = view;
 	backups->asker = asker;
 	backups->program = program;
 	snprintf(backups->dir, sizeof(backups->dir), "%s/" REPOSITORY_DIRECTORY,
@@ -379,7 +378,7 @@ backups_turn(struct backups *backups)
 		return;
 	/* Another node may connect before any repository is configured. */
 	(void)backups_files_follow(backups);
-	if (local->state.level < LEVEL_BACKUP || local_is_behind(local))
+	if (local_is_behind(local))
 		return;
 	if (backups->server->backup_event[0] != '\0')
 		(void)backups_record_event(backups,

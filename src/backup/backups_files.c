@@ -366,7 +366,7 @@ find_changes(struct backups *backups, struct files_update *u)
 	 * An outdated state must not bring back a repository or remove a
 	 * secret.
 	 */
-	if (state->level < LEVEL_BACKUP || local_is_behind(backups->local))
+	if (local_is_behind(backups->local))
 		return changed;
 	if (section_find(&state->sections, SECTION_SECRETS, SERVER_CA_ROW,
 		&u->server_ca))

@@ -61,7 +61,6 @@ struct repository_look {
 struct backups {
 	struct local *local;
 	struct server *server;
-	const struct view *view; /* of this agent as the coordinator */
 	const struct node_asker *asker;
 	const char *program;
 	char dir[CONF_PATH_MAX + 16]; /* RUN_DIR/backup */

@@ -23,7 +23,7 @@ backups_send_report(struct backups *backups, json_t *update)
 	const char *node = local_member_name(local, local_coordinator(local));
 
 	if (local_coordinator(local) == local_self(local))
-		backups_propose_report(local, backups->view, update);
+		backups_propose_report(local, update);
 	else if (node != NULL)
 		node_ask(backups->asker, node, "backup-news",
 		    json_incref(update), NULL, NULL);
@@ -133,11 +133,10 @@ read_event(const struct backup_report *report, struct command *command)
 
 /*
  * Stores the nodes with corrupt pages ahead of the outcome, if its text has lost some
- * of them.  Returns false if the format level must rise first; the report will be
- * sent again.
+ * of them.
  */
-static bool
-propose_corrupt_nodes(struct local *local, const struct view *view,
+static void
+propose_corrupt_nodes(struct local *local,
     const struct backup_job_update *update, const json_t *nodes)
 {
 	const struct state *state = &local->state;
@@ -156,16 +155,9 @@ propose_corrupt_nodes(struct local *local, const struct view *view,
 		is_needed |= json_flag(nodes, name) !=
 		    outcome_finds_corrupt(state, update->text, name);
 	}
-	if (nodes == NULL || !is_needed ||
-	    update->run.id != state->repositories[update->number].run.id)
-		return true;
-	if (state->level < LEVEL_RECOVERY) {
-		if (!decide_level_is_understood(state, view, LEVEL_RECOVERY))
-			return true;
-		decide_level_command(LEVEL_RECOVERY, &command);
-	}
-	raftio_propose(local->raftio, &command, NULL, NULL);
-	return command.type == CMD_SECTION;
+	if (nodes != NULL && is_needed &&
+	    update->run.id == state->repositories[update->number].run.id)
+		raftio_propose(local->raftio, &command, NULL, NULL);
 }
 
 /* The last restore test says nothing about a backup that replaces a lost one. */
@@ -189,8 +181,7 @@ test_replacement(struct local *local, struct command *command)
 }
 
 void
-backups_propose_report(struct local *local, const struct view *view,
-    const json_t *update)
+backups_propose_report(struct local *local, const json_t *update)
 {
 	const struct backup_report report = backup_report_read(update);
 	struct command command;
@@ -199,19 +190,14 @@ backups_propose_report(struct local *local, const struct view *view,
 	command.time_us = local_wall_us(local);
 	if (!raftio_may_decide(local->raftio))
 		return;
-	/*
-	 * Events are accepted at any format level, because a user's own
-	 * archive_command can cause pgBackRest warnings too.
-	 */
 	if (!read_event(&report, &command) &&
-	    (local->state.level < LEVEL_BACKUP ||
-		(!read_job(&local->state, &report, &command) &&
-		    !read_restore(&local->state, &report, &command))))
+	    !read_job(&local->state, &report, &command) &&
+	    !read_restore(&local->state, &report, &command))
 		return;
-	if (command.type != CMD_BACKUP_JOB ||
-	    propose_corrupt_nodes(local, view, &command.u.backup_job,
-		report.corrupt_nodes))
-		raftio_propose(local->raftio, &command, NULL, NULL);
+	if (command.type == CMD_BACKUP_JOB)
+		propose_corrupt_nodes(local, &command.u.backup_job,
+		    report.corrupt_nodes);
+	raftio_propose(local->raftio, &command, NULL, NULL);
 	if (command.type == CMD_BACKUP_JOB)
 		test_replacement(local, &command);
 }

@@ -350,6 +350,6 @@ raftio_is_leader(const struct raftio *raftio)
 bool
 raftio_may_decide(const struct raftio *raftio)
 {
-	return raftio_is_leader(raftio) &&
+	return raftio_is_leader(raftio) && !state_awaits_level(raftio->state) &&
 	    raft_may_decide(&raftio->raft, raftio_now(raftio));
 }

@@ -163,4 +163,5 @@ raftio_carry_out(struct raftio *raftio)
 	if (raftio->halted[0] == '\0')
 		apply_entries(raftio);
 	raftio_notify(raftio);
+	raftio_propose_level(raftio);
 }

@@ -236,14 +236,13 @@ drop_requests(struct raftio *raftio)
 }
 
 static int
-append_forced(struct raft *forced, const struct command *command,
-    uint32_t level)
+append_forced(struct raft *forced, const struct command *command)
 {
 	uint8_t data[ENTRY_DATA_MAX];
 	struct buf buf;
 
 	buf_init(&buf, data, sizeof(data));
-	command_encode_at(command, level, &buf);
+	command_encode(command, &buf);
 	return buf.failed ? RAFT_E_TOO_LARGE :
 	    raft_force_alone(forced, buf.data, buf.len);
 }
@@ -251,7 +250,7 @@ append_forced(struct raft *forced, const struct command *command,
 /* The whole log counts, including the entries that are not applied yet. */
 static int
 append_seal(struct raftio *raftio, struct raft *forced,
-    const struct command *command, uint32_t level)
+    const struct command *command)
 {
 	struct command seal = { .type = CMD_SEAL, .time_us = command->time_us,
 		.u.seal = { .cause = CAUSE_FORCED, .detect_ms = MS_UNKNOWN } };
@@ -263,43 +262,40 @@ append_seal(struct raftio *raftio, struct raft *forced,
 		return 0;
 	seal.based_on = raftio->scratch->version;
 	seal.u.seal.epoch = state_next_epoch(raftio->scratch);
-	return append_forced(forced, &seal, level);
+	return append_forced(forced, &seal);
 }
 
 /* An entry raises the generation by one, so each that was heard of needs one. */
 static int
 append_generations(struct raftio *raftio, struct raft *forced,
-    const struct command *command, uint32_t level)
+    const struct command *command)
 {
-	struct command step = { .type = CMD_LEVEL, .u.level = level };
+	struct command step = { .type = CMD_SECTION,
+		.time_us = raftio->world->wall_us(raftio->world) };
 	uint64_t generation = raftio->identity.generation;
 	int rc = 0;
 
-	if (level > raftio->state->level)
-		rc = append_forced(forced, &step, raftio->state->level);
-	step = (struct command){ .type = CMD_SECTION,
-		.time_us = raftio->world->wall_us(raftio->world) };
+	if (state_awaits_level(raftio->state))
+		rc = append_forced(forced, LEVEL_COMMAND);
 	generation_add_lost(raftio->state, command->u.generation.survivor_id,
 	    step.time_us, &step.u.row);
-	if (rc == 0 && level >= LEVEL_RECOVERY)
-		rc = append_forced(forced, &step, level);
 	if (rc == 0)
-		rc = append_seal(raftio, forced, command, level);
+		rc = append_forced(forced, &step);
+	if (rc == 0)
+		rc = append_seal(raftio, forced, command);
 	step = *command;
 	step.why[0] = '\0';
 	while (rc == 0 && generation < raftio->superseded_by) {
 		step.u.generation.generation = ++generation;
-		rc = append_forced(forced, &step, level);
+		rc = append_forced(forced, &step);
 	}
-	return rc != 0 ? rc : append_forced(forced, command, level);
+	return rc != 0 ? rc : append_forced(forced, command);
 }
 
 int
 raftio_force(struct raftio *raftio, const struct command *command,
     char *errmsg)
 {
-	const uint32_t level = command->u.generation.level > raftio->state->level ?
-	    command->u.generation.level : raftio->state->level;
 	struct store_identity mine = raftio->identity;
 	const bool runs = raftio->superseded_by == 0;
 	struct raft *forced = NULL;
@@ -322,7 +318,7 @@ raftio_force(struct raftio *raftio, const struct command *command,
 	if (forced == NULL)
 		goto out;
 	*forced = raftio->raft;
-	rc = append_generations(raftio, forced, command, level);
+	rc = append_generations(raftio, forced, command);
 	if (rc != 0) {
 		snprintf(errmsg, ERRMSG_MAX, "%s", raft_strerror(rc));
 		goto out;
@@ -331,8 +327,7 @@ raftio_force(struct raftio *raftio, const struct command *command,
 	if (rc != 0)
 		goto out;
 	mine.generation = command->u.generation.generation;
-	mine.forced_by = command->type == CMD_SITE_GENERATION ||
-	    level >= LEVEL_RECOVERY ? mine.member_id : 0;
+	mine.forced_by = mine.member_id;
 	mine.superseded_by = 0;
 	mine.promise = raftio->promise_wanted;
 	rc = raftio_store(raftio, &mine, forced, errmsg);

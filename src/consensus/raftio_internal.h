@@ -62,6 +62,7 @@ struct raftio {
 	struct item *refused;	/* to be told why, which is their data */
 	bool kept_due;		/* a promise asked for is kept already */
 
+	monotime_t next_level_proposal;
 	uint8_t founding[ENTRY_DATA_MAX];
 	size_t founding_len;	/* proposed whenever this node leads, until
 				 * the cluster is there */
@@ -143,6 +144,7 @@ void	raftio_give_up(struct raftio *raftio, const char *why);
 void	raftio_tell_refused(struct raftio *raftio);
 /* This node leads: asks for the cluster to be there, if it founds one. */
 void	raftio_propose_founding(struct raftio *raftio);
+void	raftio_propose_level(struct raftio *raftio);
 
 /* ---- raftio_step.c ---- */
 

@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/mutant.h"
 #include "lib/log.h"
 #include "raftio_internal.h"
 
@@ -98,6 +97,21 @@ raftio_propose_founding(struct raftio *raftio)
 	raftio_enqueue(raftio, item);
 }
 
+/* A proposal may be refused, and one too many is ignored. */
+void
+raftio_propose_level(struct raftio *raftio)
+{
+	const monotime_t now = raftio_now(raftio);
+
+	if (!state_awaits_level(raftio->state) || raftio->state->reign_count == 0 ||
+	    !raft_may_decide(&raftio->raft, now) ||
+	    monotime_before(now, raftio->next_level_proposal))
+		return;
+	raftio->next_level_proposal = monotime_add_ms(now,
+	    raftio->state->settings.election_ms);
+	raftio_propose(raftio, LEVEL_COMMAND, NULL, NULL);
+}
+
 void
 raftio_tell_refused(struct raftio *raftio)
 {
@@ -138,11 +152,8 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 	struct item *item;
 	struct buf buf;
 
-	buf_init(&buf, data, raftio->state->level < LEVEL_RECOVERY ?
-	    SHORT_ENTRY_MAX : sizeof(data));
-	/* Nothing above the level of all members. */
-	command_encode_at(command, RULE_OFF("level-of-cluster") ?
-	    raftio->world->level : raftio->state->level, &buf);
+	buf_init(&buf, data, sizeof(data));
+	command_encode(command, &buf);
 	if (why == NULL && buf.failed)
 		why = raft_strerror(RAFT_E_TOO_LARGE);
 	item = why == NULL ? raftio_item_new(ITEM_PROPOSE, data, buf.len) :

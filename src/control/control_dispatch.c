@@ -10,6 +10,7 @@
 
 #include "control_internal.h"
 #include "lib/log.h"
+#include "membership/versions.h"
 #include "status/status.h"
 
 /*
@@ -278,6 +279,23 @@ control_forward_answered(struct request *r, json_t *line)
 		request_relay(r, line);
 }
 
+bool
+request_refuses_mixed_versions(struct request *r)
+{
+	const struct agent_link *other = versions_find_other(r->local);
+
+	if (other == NULL || r->remote_node[0] != '\0' || r->done != NULL)
+		return false;
+	request_set_data(r, json_pack("{s:b}", "mixed_versions", 1));
+	request_refuse(r,
+	    "Install the same version on all nodes, and run failoverctl "
+	    "agent-restart --rolling.",
+	    "this command cannot be used until the upgrade of failoverd is "
+	    "complete: %s runs version " FAILOVERD_VERSION ", and %s runs %s",
+	    r->local->conf.node, other->node, other->version);
+	return true;
+}
+
 void
 control_dispatch(struct request *r, json_t *line)
 {
@@ -316,5 +334,7 @@ control_dispatch(struct request *r, json_t *line)
 		log_debug("control", "%s%s%s", cmd,
 		    r->remote_node[0] != '\0' ? ", forwarded by " : "",
 		    r->remote_node);
-	request_run(r);
+	if (!(commands[i].flags & ONE_VERSION) ||
+	    !request_refuses_mixed_versions(r))
+		request_run(r);
 }

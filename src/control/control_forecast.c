@@ -172,10 +172,7 @@ watch_votes(struct request *r)
 
 	if (request_lacks_answers(r, "stop-forecast"))
 		return;
-	/* The coordinator of an older release does not know the request. */
-	if (status == EXIT_USAGE_ERROR)
-		r->forecast.then(r, "");
-	else if ((status == EXIT_DONE && !json_flag(data, "awaits_votes")) ||
+	if ((status == EXIT_DONE && !json_flag(data, "awaits_votes")) ||
 	    request_has_waited(r,
 		VOTES_GRACE_MS +
 		    VOTES_LEASES * r->local->state.lease_longest_ms))

@@ -194,12 +194,10 @@ void	request_propose(struct request *r, const struct command *command,
 void	request_propose_or(struct request *r, const struct command *command,
 	    request_fn *then, request_failure_fn *otherwise);
 /*
- * False: the cluster is at that level, or for a dry run could be.  Else the request
- * is refused, or run again once the level has risen.
+ * The gate of an upgrade.  Returns true if it has refused a client's request.  What
+ * agents ask of each other passes, so the cluster serves, fails over and archives.
  */
-bool	request_awaits_level(struct request *r, uint32_t level);
-/* The same for what must work while a member is down, whose level is not known. */
-bool	request_awaits_urgent_level(struct request *r, uint32_t level);
+bool	request_refuses_mixed_versions(struct request *r);
 /*
  * Answers that the work has begun which data names, such as {"job": 7}; data is
  * taken over.  If the client waits, its own agent follows the work to the end.

@@ -89,10 +89,7 @@ inventory_of(const json_t *line)
 		return json_incref(data);
 	if (strcmp(json_text(line, "type"), "awaited") == 0)
 		return failed_inventory("timed out");
-	return failed_inventory(json_number_of(line, "exit") ==
-		    EXIT_USAGE_ERROR ?
-		"its agent runs an older version" :
-		"its agent is not responding");
+	return failed_inventory("its agent is not responding");
 }
 
 /*

@@ -104,7 +104,6 @@ control_pending(struct request *r)
 
 /* ---- asking every node ---- */
 
-/* An older agent does not know the request, so its report is used instead. */
 bool
 pending_ask(struct request *r)
 {

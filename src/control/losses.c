@@ -99,7 +99,7 @@ losses_replace_standbys(enum losses_method method)
 
 /*
  * A copy is about to be dropped if its slot has gained or lost failover = true
- * since.  A released agent does not say which slots have that.
+ * since.
  */
 static bool
 has_lasting_copy(const json_t *inventory, const json_t *item,
@@ -110,7 +110,7 @@ has_lasting_copy(const json_t *inventory, const json_t *item,
 	const json_t *slots = json_object_get(primary, "failover_slots");
 
 	return json_contains(json_object_get(inventory, "items"), item) &&
-	    (copies == NULL || slots == NULL || RULE_OFF("copy-lasts") ||
+	    (RULE_OFF("copy-lasts") ||
 		json_contains(copies, name) == json_contains(slots, name));
 }
 

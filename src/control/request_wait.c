@@ -106,9 +106,8 @@ may_try_again(const struct request *r)
 {
 	const uint8_t type = r->proposal.command.type;
 
-	return (type == CMD_LEVEL || type == CMD_MEMBER_RECLONE ||
-		   type == CMD_MEMBER_ADMIT || type == CMD_HANDOVER ||
-		   type == CMD_CONFIGURATION) &&
+	return (type == CMD_MEMBER_RECLONE || type == CMD_MEMBER_ADMIT ||
+		   type == CMD_HANDOVER || type == CMD_CONFIGURATION) &&
 	    (r->local->state.version != r->proposal.version ||
 		r->local->state.applied > r->proposal.applied + 1);
 }
@@ -152,59 +151,7 @@ void
 request_propose(struct request *r, const struct command *command,
     request_fn *then)
 {
-	if (!request_awaits_level(r, command_level(command)))
-		request_propose_or(r, command, then, NULL);
-}
-
-static bool
-awaits_level(struct request *r, uint32_t level, bool is_understood)
-{
-	struct command command;
-
-	if (r->local->state.level >= level)
-		return false;
-	if (!is_understood) {
-		request_refuse(r,
-		    "Run failoverctl status --verbose to see the state and "
-		    "version of each member.",
-		    "all members must be reachable and run this version of "
-		    "failoverd before this command can be used");
-		return true;
-	}
-	if (request_flag_arg(r, "dry_run"))
-		return false;
-	request_new_command(&command, CMD_LEVEL);
-	command.u.level = level;
-	snprintf(command.why, sizeof(command.why),
-	    "the cluster state now uses format level %u, which older versions "
-	    "of failoverd cannot read",
-	    level);
-	request_propose_or(r, &command, request_run, NULL);
-	return true;
-}
-
-bool
-request_awaits_level(struct request *r, uint32_t level)
-{
-	return awaits_level(r, level,
-	    decide_level_is_understood(&r->local->state, &r->coordinator->view,
-		level));
-}
-
-bool
-request_awaits_urgent_level(struct request *r, uint32_t level)
-{
-	const struct state *state = &r->local->state;
-	bool is_understood = true;
-
-	for (uint32_t i = 0; i < state->member_count; i++) {
-		const struct hearing *hearing = view_of(&r->coordinator->view,
-		    state->members[i].id);
-
-		if (hearing != NULL && hearing->report.level < level)
-			is_understood = false;
-	}
-	return awaits_level(r, level, is_understood);
+	request_propose_or(r, command, then, NULL);
 }
 
 /* ---- the end of the work ---- */

@@ -309,7 +309,7 @@ configuration_keeper_turn(struct configuration_keeper *keeper)
 	server->configuration.awaited = false;
 	if (local->state.configuration.version >= keeper->shared_version)
 		keeper->shared_version = 0;
-	if (local->state.level < LEVEL_CONFIGURATION || local->removed ||
+	if (local->removed ||
 	    state_member(&local->state, local_self(local)) == NULL)
 		return;
 	note_role(keeper);

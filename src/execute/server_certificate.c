@@ -36,28 +36,20 @@ ca_proposed(void *arg, enum proposal_result result, const char *why)
 
 /* An entry that is yet to be applied could hold a CA, which must stay. */
 static void
-make_ca(struct local *local, struct server_certificate *watch,
-    const struct view *view)
+make_ca(struct local *local, struct server_certificate *watch)
 {
 	struct command command = { .type = CMD_SECTION,
 		.time_us = local_wall_us(local),
 		.why = "a CA for server certificates was created" };
-	const bool has_level = local->state.level >= LEVEL_RECOVERY;
 	char errmsg[ERRMSG_MAX];
 
 	if (watch->proposing || !raftio_may_decide(local->raftio) ||
-	    (!has_level &&
-		!decide_level_is_understood(&local->state, view,
-		    LEVEL_RECOVERY)) ||
 	    monotime_before(local->now, watch->next_proposal) ||
 	    local->state.applied != raft_last_index(raftio_raft(local->raftio)))
 		return;
 	watch->proposing = true;
 	watch->next_proposal = monotime_add_ms(local->now, PROPOSAL_MS);
-	if (!has_level)
-		decide_level_command(LEVEL_RECOVERY, &command);
-	if (!has_level ||
-	    server_ca_create(local->state.cluster, &command.u.row, errmsg) == 0)
+	if (server_ca_create(local->state.cluster, &command.u.row, errmsg) == 0)
 		raftio_propose(local->raftio, &command, ca_proposed, watch);
 	else
 		ca_proposed(watch, PROPOSAL_REFUSED, errmsg);
@@ -155,7 +147,7 @@ look_done(void *job, const char *error)
 }
 
 void
-server_certificate_beat(struct server *server, const struct view *view)
+server_certificate_beat(struct server *server)
 {
 	struct server_certificate *watch = &server->certificate;
 	struct local *local = server->local;
@@ -165,7 +157,7 @@ server_certificate_beat(struct server *server, const struct view *view)
 
 	server_certificate_order(server, &order);
 	if (local->state.settings.server_certificates && order.ca[0] == '\0')
-		make_ca(local, watch, view);
+		make_ca(local, watch);
 	if (watch->look.busy || !guarded_is_running(server) ||
 	    !server->was_answering || local_is_behind(local))
 		return;

@@ -14,8 +14,6 @@
 
 /* An agent offers its list to the primary at most this often. */
 #define EXCHANGE_MS 1000
-/* A current agent has sent a ping by then on a link that has come up. */
-#define GREETING_MS 2000
 
 /* The list and its encoding are too large for the stack. */
 static struct outages_message outages;
@@ -47,10 +45,8 @@ outage_send(struct outage_keeper *keeper, uint32_t member_id,
 	service_memory_shift(&message.memory, -outage_now_ms(keeper));
 	buf_init(&buf, encoded, sizeof(encoded));
 	wire_put_service(&buf, &message);
-	/* An agent that sends no pings is too old to know this frame. */
 	for (unsigned i = 0; i < local->link_count; i++)
-		if (local->links[i].knows_pings &&
-		    (member_id == 0 || member_id == local->links[i].member_id))
+		if (member_id == 0 || member_id == local->links[i].member_id)
 			(void)local_send(local, local->links[i].member_id,
 			    FRAME_SERVICE, buf.data, buf.len);
 }
@@ -156,15 +152,6 @@ hear_primary(struct outage_keeper *keeper, uint32_t member_id,
 	}
 }
 
-static bool
-has_old_agent(const struct local *local, uint32_t member_id)
-{
-	const struct agent_link *link = link_of_member(local, member_id);
-
-	return link != NULL && !link->knows_pings &&
-	    monotime_diff_ms(local->now, link->up_since) > GREETING_MS;
-}
-
 /*
  * PostgreSQL outlives its agent, so its port and its WAL tell how long it has
  * served once the agent has fallen silent.
@@ -180,12 +167,6 @@ follow_primary(struct outage_keeper *keeper, const struct reign *reign)
 	struct report own;
 
 	keeper->received_lsn = received;
-	if (has_old_agent(local, reign->primary_id)) {
-		*last = (struct last_service){ .period.epoch = reign->epoch };
-		last_service_extend(last, &local->state.settings,
-		    outage_now_ms(keeper), 0);
-		return;
-	}
 	if (keeper->primary_heard_ms == 0 || !is_overdue(keeper) ||
 	    last->period.epoch != reign->epoch)
 		return;

@@ -336,8 +336,6 @@ advise_remedy(struct assessment *s, const struct report_remedy *found)
 {
 	static const char *const holds[] = {
 		[HOLD_WRITES] = "commits would wait",
-		[HOLD_LEVEL] =
-		    "another member is absent or runs an old failoverd",
 		[HOLD_ASK] = "reclone is \"ask\""
 	};
 	const char *name = s->subject->name, *verb = NULL;

@@ -112,14 +112,8 @@ status_judge_archive(struct assessment *s)
 	const struct archive_gaps *overdue;
 	int64_t still_ms;
 
-	if (s->state->watch.on || s->state->settings.archive_command[0] == '\0')
+	if (s->state->watch.on || !archived_is_kept(s->state))
 		return;
-	if (!archived_is_kept(s->state)) {
-		status_warn(s, FINDING_archive_untracked,
-		    "a failover may leave a gap in the WAL archive until every "
-		    "member is reachable and runs this version of failoverd");
-		return;
-	}
 	overdue = archiver_overdue(s->parts->server->execute, &still_ms);
 	s->overdue_files = archived_file_count(overdue);
 	if (still_ms >= OVERDUE_MS && !s->stale)

@@ -1,8 +1,7 @@
 /*
  * status_warn_proofs.c - turns the proofs that a member lacks into findings.
  *
- * Each node judges its own evidence; see proof.h.  An agent of an earlier release
- * reports none, and therefore owes none.
+ * Each node judges its own evidence; see proof.h.
  */
 #include "health/status_warn.h"
 

@@ -4,6 +4,13 @@
 #include "lib/version.h"
 
 #include <stdio.h>
+#include <string.h>
+
+bool
+version_is_too_old(const char *version)
+{
+	return strverscmp(version, VERSION_OLDEST) < 0;
+}
 
 const char *
 version_format(const char *version, const char *commit,

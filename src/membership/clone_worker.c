@@ -174,9 +174,7 @@ say_line(struct clone_worker *worker, json_t *line, const char *type)
 {
 	char text[ERRMSG_MAX * 3];
 	const char *hint = json_text(line, "hint");
-	const json_t *not_kept = json_object_get(line, "not_kept");
-	const bool lost = not_kept != NULL ? json_is_true(not_kept) :
-	    released_is_not_kept(json_text(line, "text"));
+	const bool lost = json_flag(line, "not_kept");
 
 	if (worker->data == NULL && (lost || strcmp(type, "tls") == 0))
 		worker->data = json_pack("{s:[]}", "not_kept");
@@ -407,8 +405,6 @@ make_facts(const struct clones *clones, const struct job *job,
 	char identifier[32];
 	uint32_t i;
 
-	/* The agent of an older release sends the files as they are. */
-	clone_includes_fit(facts);
 	for (i = 0; i < clones->local->state.member_count; i++)
 		json_array_append_new(members,
 		    json_string(clones->local->state.members[i].name));

@@ -27,7 +27,7 @@ static const struct json_field fact_fields[] = { FACT(DIGITS, agent),
 	FACT(BYTES, cluster), FACT(BYTES, node), FACT(DIGITS, list),
 	FACT(DIGITS, major), FACT(DIGITS, create), FACT(FLAG, is_listed),
 	FACT(FLAG, has_state), FACT(FLAG, has_data), FACT(BYTES, cluster_id),
-	FACT(FLAG, stores_finished), { 0 } };
+	{ 0 } };
 
 static const struct json_field answer_fields[] = {
 	ANSWER(DIGITS, cluster_major), ANSWER(FLAG, is_settled),
@@ -170,7 +170,6 @@ forming_describe_self(struct forming *f)
 	memcpy(facts->cluster, conf->cluster, sizeof(facts->cluster));
 	memcpy(facts->node, conf->node, sizeof(facts->node));
 	describe_list(conf, &f->own);
-	facts->stores_finished = true;
 	facts->create = strcmp(conf->create, "yes") == 0 ? CREATE_YES :
 	    strcmp(conf->create, "no") == 0		 ? CREATE_NO :
 							   CREATE_AUTO;

@@ -28,7 +28,6 @@ send_ping(struct local *local, const struct agent_link *link, bool is_answer)
 static void
 ask(struct local *local, struct agent_link *link)
 {
-	link->pinged = true;
 	if (monotime_is_never(link->unanswered_since))
 		link->unanswered_since = local_clock(local);
 	send_ping(local, link, false);
@@ -63,8 +62,7 @@ misses_coordinator(const struct local *local)
 static bool
 owes_answer(const struct agent_link *link)
 {
-	return !monotime_is_never(link->unanswered_since) &&
-	    (link->knows_pings || RULE_OFF("older-agent-reached"));
+	return !monotime_is_never(link->unanswered_since);
 }
 
 static bool
@@ -109,15 +107,9 @@ link_ping_beat(struct local *local)
 	for (i = 0; i < local->link_count; i++) {
 		struct agent_link *link = &local->links[i];
 
-		/*
-		 * The first ping on a link finds out whether the peer supports
-		 * pings.
-		 */
-		if (!link->pinged ||
+		if (owes_answer(link) ||
 		    (is_quiet(local, link) &&
-			(in_doubt || carries_lease(local, link))) ||
-		    (link->knows_pings &&
-			!monotime_is_never(link->unanswered_since)))
+			(in_doubt || carries_lease(local, link))))
 			ask(local, link);
 		link->silent = is_silent(local, link);
 	}
@@ -141,7 +133,6 @@ link_ping_frame(struct local *local, struct agent_link *link,
 	reader_init(&reader, data, len);
 	if (wire_get_ping(&reader, &ping) != 0)
 		return;
-	link->knows_pings = true;
 	if (!ping.is_answer)
 		send_ping(local, link, true);
 }

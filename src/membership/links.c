@@ -16,6 +16,7 @@
 #include "membership/link_ping.h"
 #include "membership/log_compare.h"
 #include "membership/state_rollback.h"
+#include "membership/versions.h"
 
 /* interval for refreshing the connection targets while a member has no link */
 #define TARGETS_MS 3000
@@ -104,8 +105,8 @@ drop_strangers(struct links *links)
 			snprintf(reason, sizeof(reason), OTHER_KEY, link->node);
 		else
 			snprintf(reason, sizeof(reason),
-			    "\"%s\" " WORDS_NOT_A_MEMBER " \"%s\"", link->node,
-			    local->state.cluster);
+			    "\"%s\" is not a member of cluster \"%s\"",
+			    link->node, local->state.cluster);
 		local->world->drop_link(local->world, link->node,
 		    member != NULL ? REFUSED_OTHER : REFUSED_NOT_A_MEMBER,
 		    reason);
@@ -143,8 +144,7 @@ refuse_other_id(const struct local *local, const struct peer_hello *hello,
 	    state_key_is_known(member, key_hash)) {
 		refusal->code = REFUSED_WENT_BACK;
 		snprintf(refusal->text, sizeof(refusal->text),
-		    "the state of \"%s\" " WORDS_WENT_BACK
-		    ": its state file "
+		    "the state of \"%s\" has gone back in time: its state file "
 		    "is an old copy (member ID %u instead of %u), so the node "
 		    "needs a new member ID",
 		    hello->node, hello->member_id, member->id);
@@ -152,8 +152,8 @@ refuse_other_id(const struct local *local, const struct peer_hello *hello,
 	}
 	refusal->code = REFUSED_ANOTHER_MEMBER;
 	snprintf(refusal->text, sizeof(refusal->text),
-	    "\"%s\" " WORDS_ANOTHER_MEMBER
-	    " %u of cluster \"%s\"; that name now belongs to member %u",
+	    "\"%s\" is no longer member %u of cluster \"%s\"; that name now "
+	    "belongs to member %u",
 	    hello->node, hello->member_id, local->state.cluster, member->id);
 }
 
@@ -184,7 +184,7 @@ judge_member(const struct links *links, const struct peer_hello *hello,
 	if (member == NULL) {
 		refusal->code = REFUSED_NOT_A_MEMBER;
 		snprintf(errmsg, ERRMSG_MAX,
-		    "\"%s\" " WORDS_NOT_A_MEMBER " \"%s\"", hello->node,
+		    "\"%s\" is not a member of cluster \"%s\"", hello->node,
 		    local->state.cluster);
 		return false;
 	}
@@ -219,15 +219,6 @@ judge_member(const struct links *links, const struct peer_hello *hello,
 		snprintf(errmsg, ERRMSG_MAX, OTHER_KEY, hello->node);
 		return false;
 	}
-	if (hello->level < local->state.level) {
-		snprintf(errmsg, ERRMSG_MAX,
-		    "failoverd on \"%s\" supports only format level %u, but "
-		    "cluster \"%s\" uses level %u; install a newer failoverd "
-		    "there",
-		    hello->node, hello->level, local->state.cluster,
-		    local->state.level);
-		return false;
-	}
 	return standing_judge(local, hello, refusal);
 }
 
@@ -242,7 +233,8 @@ on_accept(void *arg, const struct peer_hello *hello,
 		    links->callbacks->accepts_guest(links->arg, hello,
 			refusal->text);
 	/* A copy has an old state, and must not be sent to get a new member ID. */
-	return callers_judge(links, hello, refusal) &&
+	return versions_judge(links, hello, refusal) &&
+	    callers_judge(links, hello, refusal) &&
 	    log_compare_judge(links, hello,
 		judge_member(links, hello, key_hash, refusal), refusal);
 }
@@ -309,9 +301,6 @@ on_up(void *arg, const struct peer_hello *hello)
 	log_compare_greet(local, link);
 	standing_heard(local, hello->member_id, hello->agent_start,
 	    hello->store_generation);
-	for (unsigned i = 0; i < MEMBERS_MAX; i++)
-		if (local->stores[i].member_id == hello->member_id)
-			local->stores[i].level = hello->level;
 	if (RULE_OFF("accepted-when-heard"))
 		forget_refusals(links);
 	log_info("link", "%s is connected", hello->node);

@@ -171,9 +171,8 @@ log_compare_judge(struct links *links, const struct peer_hello *hello,
 {
 	const struct local *local = links->local;
 
-	/* An older agent knows only the first of these two codes. */
 	if (!accepted && refusal->code == REFUSED_WENT_BACK &&
-	    local_coordinator(local) == 0 && hello->level >= LEVEL_RECOVERY)
+	    local_coordinator(local) == 0)
 		refusal->code = REFUSED_WENT_BACK_ALONE;
 	if (!accepted || strcmp(hello->node, links->remembers_more) != 0)
 		return accepted;

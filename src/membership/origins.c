@@ -215,10 +215,6 @@ look_at_links(struct origins *origins)
 static void
 tell(struct origins *origins, const char *node, const char *number)
 {
-	/*
-	 * Ignore the response, because an older agent does not know this
-	 * request.
-	 */
 	node_ask(origins->asker, node, "origin",
 	    json_pack("{s:s}", "number", number), NULL, NULL);
 }

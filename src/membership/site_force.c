@@ -172,29 +172,11 @@ site_force_plan_alone(const struct local *local, const struct report *report,
 	force_plan_alone(&local->state, own, reaches_majority(local), plan);
 }
 
-/* Hosts that are known to run an older release must be able to join again. */
-uint32_t
-site_force_level_alone(const struct local *local)
-{
-	const struct state *state = &local->state;
-
-	for (unsigned i = 0; i < MEMBERS_MAX; i++)
-		if (state_member(state, local->stores[i].member_id) != NULL &&
-		    local->stores[i].level != 0 &&
-		    local->stores[i].level < LEVEL_RECOVERY)
-			return state->level;
-	return state->level > LEVEL_RECOVERY ? state->level : LEVEL_RECOVERY;
-}
-
 int
 site_force_run(struct local *local, const struct command *command, char *errmsg)
 {
-	struct command forced = *command;
-	int result;
+	const int result = raftio_force(local->raftio, command, errmsg);
 
-	if (command->type == CMD_GENERATION)
-		forced.u.generation.level = site_force_level_alone(local);
-	result = raftio_force(local->raftio, &forced, errmsg);
 	if (result != 0)
 		return result;
 	log_warning("agree", "%s", command->why);

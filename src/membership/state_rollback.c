@@ -67,7 +67,7 @@ standing_judge(const struct local *local, const struct peer_hello *hello,
 		return true;
 	refusal->code = REFUSED_WENT_BACK;
 	snprintf(refusal->text, sizeof(refusal->text), "the state of \"%s\" "
-	    WORDS_WENT_BACK ": its state file is an old copy (version %llu, "
+	    "has gone back in time: its state file is an old copy (version %llu, "
 	    "but %llu was seen earlier), so the node needs a new member ID",
 	    hello->node,
 	    (unsigned long long)hello->store_generation,

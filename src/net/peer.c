@@ -148,16 +148,12 @@ refuse(struct link *link, const char *reason)
 static int
 send_hello(struct link *link)
 {
-	struct peer_hello hello = link->peers->hello;
 	uint8_t memory[HELLO_SIZE];
 	struct buf buf;
 
 	link->greeted_as = link->peers->hello.member_id;
 	buf_init(&buf, memory, sizeof(memory));
-	/* An agent from before sites must be able to read the generation. */
-	if (!link->dialled && link->hello.level < LEVEL_SITES)
-		hello.forced_by = 0;
-	wire_put_hello(&buf, &hello);
+	wire_put_hello(&buf, &link->peers->hello);
 	if (buf.failed) {
 		link_close(link, "this node's hello message is too long");
 		return -1;
@@ -493,8 +489,7 @@ on_refused(struct link *link, const uint8_t *data, size_t len)
 
 	reader_init(&reader, data, len);
 	if (wire_get_refused(&reader, &refusal) != 0)
-		snprintf(refusal.text, sizeof(refusal.text), "no reason given");
-	refusal.code = wire_refusal_code(&refusal);
+		refusal = (struct peer_refusal){ REFUSED_OTHER, "no reason given" };
 	/* This code stops a primary, so it counts only at a known address. */
 	if (refusal.code == REFUSED_FORCED_REMOVED && !is_at_known_address(link))
 		refusal.code = REFUSED_FORCED_GUESSED;

@@ -269,8 +269,7 @@ link_send(struct link *link, uint8_t type, const void *data, size_t len)
 	uint8_t chunk[CHUNK];
 	size_t fill = LINK_HEAD, part;
 
-	if (!is_open(link) || len > (link->hello.level < LEVEL_RECOVERY ?
-	    SHORT_FRAME_MAX : FRAME_MAX))
+	if (!is_open(link) || len > FRAME_MAX)
 		return -1;
 	if (link->queued + len > PEER_QUEUE_MAX) {
 		link_close(link, "the peer is not reading the data sent to it");

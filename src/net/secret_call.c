@@ -80,7 +80,7 @@ await_socket(struct secret_session *s, int rc)
 	    SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED) {
 		s->call->failure = SECRET_NOT_TAKEN;
 		return fail(s->call->errmsg,
-		    "the agent there is too old to accept a secret");
+		    "the agent there accepts no secret");
 	}
 	tls_explain(s->ssl, s->call->errmsg);
 	return -1;

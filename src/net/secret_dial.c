@@ -11,7 +11,7 @@
 void
 secret_link_send(struct link *link, const char *text)
 {
-	if (text != NULL && strlen(text) > SHORT_FRAME_MAX)
+	if (text != NULL && strlen(text) > SECRET_MESSAGE_MAX)
 		link_close(link, "a message is too long to be sent");
 	else if (text != NULL)
 		(void)link_send(link, SECRET_FRAME_JSON, text, strlen(text));

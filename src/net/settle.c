@@ -2,8 +2,7 @@
  * settle.c - waits until `status` no longer shows the passing effects of a
  * command that has changed the cluster.
  *
- * The coordinator marks the warnings about work in progress.  The coordinator
- * of an older release marks none, and then there is no wait.
+ * The coordinator marks the warnings about work in progress.
  */
 #include "net/settle.h"
 

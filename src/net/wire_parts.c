@@ -3,8 +3,8 @@
  *
  * The frame is a version and a series of parts.  A part is a u8 tag, a u16
  * length and that many bytes.  An agent skips any part whose tag it does
- * not know, and released agents ignore the whole frame.  A value has only one
- * encoding: tags ascend, and a part whose bytes are all zero is not sent.
+ * not know.  A value has only one encoding: tags ascend, and a part whose bytes
+ * are all zero is not sent.
  *
  * The frame is sent just before the report, and the coordinator adds both
  * to its view together.  A part that is all zero in the view was either empty

@@ -1,7 +1,7 @@
 /*
  * wire_wal.c - the frame in which agents exchange information about their WAL.
  *
- * Released agents ignore this frame.  wal_check.h explains its purpose.
+ * wal_check.h explains its purpose.
  */
 #include "net/wire.h"
 

@@ -165,10 +165,6 @@ sub with_trixie
 	return "$layer:$layers";
 }
 
-sub first_release { return release('1f9e58d') }
-sub second_release { return release('292a987') }
-sub third_release { return release('c45ce670') }
-
 # Builds a released commit, unless it is cached.  Returns a directory with the
 # subdirectories "source" and "build".
 sub release

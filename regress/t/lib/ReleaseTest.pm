@@ -45,6 +45,18 @@ sub is_upgraded
 	return (readlink("/proc/$agent/exe") // '') eq "$self->{programs}/failoverd";
 }
 
+# All hosts fail at once, and start with the programs that are installed.
+sub restart_all
+{
+	my ($self) = @_;
+	my @nodes = map { $self->node($_) } sort keys %{$self->box->{nodes}};
+
+	$_->freeze for @nodes;
+	$_->kill9('host') for @nodes;
+	$_->thaw, $_->start for @nodes;
+	ok($self->is_upgraded($_), $_->name . ' starts with the new agent') for @nodes;
+}
+
 sub goes_on
 {
 	my ($self, $ledger, $what) = @_;

@@ -130,8 +130,6 @@ json_t *verb_probe(struct backup_run *run);
 json_t *verb_room(struct backup_run *run);
 json_t *verb_test(struct backup_run *run);
 json_t *verb_walk(struct backup_run *run);
-/* Only an older failoverctl sends this request, during an upgrade. */
-json_t *verb_weigh(struct backup_run *run);
 
 /* ---- restore_plan.c ---- */
 /*
@@ -164,10 +162,7 @@ int saved_install(struct backup_run *run, const struct postgres *pg,
  * remote_serve() is the other end.  Both return 0 on success.
  */
 int remote_call(struct backup_run *run, const char *host, const char *command);
-/*
- * If checked is true, the agent has verified the caller and handles TLS, so
- * stdin carries plain text.
- */
-int remote_serve(struct backup_run *run, bool checked);
+/* The agent has verified the caller and handles TLS, so stdin has plain text. */
+int remote_serve(struct backup_run *run);
 
 #endif

@@ -84,7 +84,7 @@ new_session(struct backup_run *run)
 	return ssl;
 }
 
-/* Checks that the peer is the given member, or any member if node is NULL. */
+/* Checks that the peer is the given member. */
 static int
 check_member(struct backup_run *run, SSL *ssl, const char *node)
 {
@@ -96,7 +96,7 @@ check_member(struct backup_run *run, SSL *ssl, const char *node)
 		return -1;
 	text_hex(key, hash, KEY_HASH_LEN);
 	member = run_member(run, name);
-	if (node != NULL && strcmp(name, node) != 0)
+	if (strcmp(name, node) != 0)
 		return fail(run->errmsg,
 		    "the node's address is in use by a different node, %s",
 		    name);
@@ -125,11 +125,8 @@ secure(struct backup_run *run, int fd, const char *node)
 		channel_close(channel);
 		return NULL;
 	}
-	if (!tls_shake_hands(channel->ssl,
-		node != NULL ? SSL_connect : SSL_accept)) {
+	if (!tls_shake_hands(channel->ssl, SSL_connect)) {
 		tls_explain(channel->ssl, run->errmsg);
-		if (node == NULL)
-			run->errmsg[0] = '\0';
 	} else if (check_member(run, channel->ssl, node) == 0) {
 		set_deadline(fd, 0);
 		return channel;
@@ -158,31 +155,13 @@ channel_dial(struct backup_run *run, const char *node)
 		channel = secure(run, fd, node);
 	else if (fd != -1) {
 		fail(run->errmsg,
-		    "its agent is not responding, is too busy, or runs an "
-		    "older version of failoverd");
+		    "its agent is not responding, or is too busy");
 		(void)close(fd);
 	}
 	if (channel == NULL) {
 		snprintf(words, sizeof(words), "could not reach %s", node);
 		run_prefix_error(run, words);
 	}
-	return channel;
-}
-
-struct channel *
-channel_accept(struct backup_run *run)
-{
-	const char byte = PEER_STREAM;
-	struct channel *channel = NULL;
-
-	/*
-	 * The alarm also stops a client that sends one byte every few seconds.
-	 */
-	(void)alarm(GREETING_S);
-	tune(STDIN_FILENO);
-	if (write(STDIN_FILENO, &byte, 1) == 1)
-		channel = secure(run, STDIN_FILENO, NULL);
-	(void)alarm(0);
 	return channel;
 }
 

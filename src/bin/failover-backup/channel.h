@@ -15,12 +15,6 @@ struct channel *channel_dial(struct backup_run *run, const char *node);
  * Opens a channel on stdin.  The agent has verified the caller and handles TLS.
  */
 struct channel *channel_from_agent(struct backup_run *run);
-/*
- * Opens a channel on a bare socket on stdin, as passed by an older agent that
- * is still running after a package upgrade.  Returns NULL with an empty errmsg
- * if the caller fails the TLS handshake.
- */
-struct channel *channel_accept(struct backup_run *run);
 void channel_close(struct channel *channel);
 
 /* Sends value as one line, and releases it. */

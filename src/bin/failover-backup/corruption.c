@@ -116,15 +116,6 @@ struct page_survey {
 	char file[CONF_PATH_MAX];
 };
 
-/* An older agent sends only the text of the previous verification. */
-static bool
-was_found_corrupt(const struct backup_request *request, const char *node)
-{
-	return request->known_nodes != NULL ?
-	    json_flag(request->known_nodes, node) :
-	    outcome_is_corrupt_on(request->known_damage, node);
-}
-
 /*
  * Has one node verify the files.  A node that does not answer keeps its
  * previous status.
@@ -179,7 +170,7 @@ corruption_survey(struct catalog *catalog, const char *known)
 		if (run_has_data(run, node))
 			survey_node(run, node, files,
 			    strcmp(node, source) == 0 ||
-				was_found_corrupt(&run->request, node),
+				json_flag(run->request.known_nodes, node),
 			    &survey);
 	json_decref(files);
 	again = survey.sound > 0 && may_try_again(catalog, survey.nodes);

@@ -127,11 +127,9 @@ main(int argc, char **argv)
 		return serve_agent(&run, argv[1]);
 	else if (argc == 4 && strcmp(argv[2], "standby") == 0)
 		return serve_clone(&run, argv[1], argv[3]);
-	else if (argc != 3 ||
-	    (strcmp(argv[2], "answer") != 0 && strcmp(argv[2], "serve") != 0))
+	else if (argc != 3 || strcmp(argv[2], "answer") != 0)
 		return usage(stderr, EX_USAGE);
-	else if (run_init(&run, argv[1]) == 0 &&
-	    remote_serve(&run, strcmp(argv[2], "answer") == 0) == 0)
+	else if (run_init(&run, argv[1]) == 0 && remote_serve(&run) == 0)
 		return EXIT_SUCCESS;
 	if (run.errmsg[0] != '\0')
 		fprintf(stderr, "%s\n", run.errmsg);

@@ -37,7 +37,7 @@ open_repository(struct backup_run *run, const char *dir,
 
 /*
  * Has the primary archive its current WAL file, which shows that the archive is
- * up to date, and reads that file's name.  An older agent sends no name.
+ * up to date, and reads that file's name.
  */
 static int
 mark_primary(struct backup_run *run, char name[WAL_NAME_MAX])

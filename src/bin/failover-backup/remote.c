@@ -136,11 +136,11 @@ serve_remote(struct backup_run *run)
 }
 
 int
-remote_serve(struct backup_run *run, bool checked)
+remote_serve(struct backup_run *run)
 {
 	json_t *answer;
 
-	run->caller = checked ? channel_from_agent(run) : channel_accept(run);
+	run->caller = channel_from_agent(run);
 	if (run->caller == NULL)
 		return -1;
 	run->request = backup_request_read(channel_receive(run->caller));

@@ -227,37 +227,3 @@ verb_plan(struct backup_run *run)
 	json_decref(plan);
 	return NULL;
 }
-
-/* ---- the consequences of accepting a copy ---- */
-
-/* Lists the logical replication slots, which only the primary knows. */
-json_t *
-verb_weigh(struct backup_run *run)
-{
-	const char *primary = run_primary(run);
-	json_t *slots;
-	PGresult *rows;
-	PGconn *conn;
-	int i;
-
-	if (primary == NULL)
-		return NULL;
-	if (strcmp(primary, run->conf.node) != 0 && !run->request.forwarded)
-		return verbs_ask(run, primary,
-		    &(struct backup_request){
-			.verb = VERB_WEIGH, .forwarded = true });
-	conn = postgres_connect(&run->pg, SESSION_MAINTENANCE, run->errmsg);
-	rows = sql_query(conn,
-	    "SELECT slot_name FROM "
-	    "pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1",
-	    NULL, run->errmsg);
-	PQfinish(conn);
-	if (rows == NULL)
-		return NULL;
-	slots = json_array();
-	for (i = 0; i < PQntuples(rows); i++)
-		json_array_append_new(slots,
-		    control_text(PQgetvalue(rows, i, 0)));
-	PQclear(rows);
-	return json_pack("{s:o}", "logical_slots", slots);
-}

@@ -41,7 +41,6 @@ static const struct verb {
 	[VERB_TRY_START] = { verb_try_start, DATA },
 	[VERB_UNUSED] = { verb_unused, 0 },
 	[VERB_WALK] = { verb_walk, 0 },
-	[VERB_WEIGH] = { verb_weigh, MEMBERS | DATA | ANYWHERE },
 };
 
 static json_t *

@@ -428,10 +428,9 @@ main(int argc, char **argv)
 		    lsn_parse(optarg, &copy.shared_end) != 0)
 			usage();
 	}
-	/* An older agent names pg_rewind after the CONNINFO of a rewind. */
 	if (whole ? argc - optind < 2 || places == NULL :
-	    copy.data_dir == NULL || (conf != NULL ? optind == argc ||
-	    optind < argc - 2 : slot == NULL || optind != argc - 1))
+	    copy.data_dir == NULL || (conf == NULL && slot == NULL) ||
+	    optind != argc - 1)
 		usage();
 	signal(SIGPIPE, SIG_IGN);
 	umask(077);

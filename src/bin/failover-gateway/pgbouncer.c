@@ -334,9 +334,7 @@ pgbouncer_take(struct gateway *g, const json_t *given)
 
 	pool_roles_take(given);
 	pool.wait_s = json_number_of(given, "pause_max_ms") / 1000 + 90;
-	/* An agent of version 0.3.0 sends neither of these marks. */
-	if (has_changed(given, "tls_mark") ||
-	    json_number_of(given, "tls_mark") == 0)
+	if (has_changed(given, "tls_mark"))
 		pool.changes |= CHANGED_TLS;
 	if (has_changed(given, "defaults_mark"))
 		pool.changes |= CHANGED_DEFAULTS;
@@ -427,27 +425,6 @@ reload(const struct gateway *g, char *errmsg)
 	(void)write_ini(g, pool.given, "", ignored);
 }
 
-/* A PgBouncer that version 0.3.0 has started has the pooled port itself. */
-static bool
-is_behind_front(const struct gateway *g)
-{
-	static bool has_warned;
-	char errmsg[ERRMSG_MAX];
-	const int count = pgbouncer_ask(g, "SHOW CONFIG", POOL_ANSWER_MS,
-	    errmsg);
-
-	for (int row = 0; row < count; row++)
-		if (strcmp(pgbouncer_cell(row, "value"), g->conf.pool_host) ==
-		    0)
-			return true;
-	if (count > 0 && !has_warned)
-		log_warning("gateway",
-		    "the pooled port has no limits for each host until the "
-		    "gateway is restarted");
-	has_warned |= count > 0;
-	return false;
-}
-
 /*
  * A pool announces and imposes the parameters of its first login until RECONNECT.
  * That aborts a login to the server, as RELOAD may; see spares_login().
@@ -484,7 +461,7 @@ is_serving(struct gateway *g, char *errmsg)
 	pool_roles_end_sessions(g, pool.version >= 12400);
 	if (errmsg[0] != '\0')
 		return false;
-	if (g->conf.is_shared && is_behind_front(g))
+	if (g->conf.is_shared)
 		haproxy_keep_front(g);
 	if (haproxy_front.error[0] != '\0')
 		fail(errmsg, "%s", haproxy_front.error);

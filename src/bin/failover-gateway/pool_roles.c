@@ -32,7 +32,7 @@ is_former(const char *role)
 	    strcmp(role, "pgbouncer") != 0;
 }
 
-/* An agent of version 0.3.0 passes on whatever a role has stored. */
+/* A file that an earlier release has stored may hold any text of a role. */
 void
 pool_roles_take(const json_t *given)
 {

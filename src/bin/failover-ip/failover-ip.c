@@ -106,13 +106,9 @@ ask_for_order(struct ip_service *service, bool starting)
 			control_text(service->error), "starting", starting,
 			"order", service->order));
 	status = (int)json_number_of(result, "exit");
-	if (status == EXIT_USAGE_ERROR)
-		fail(errmsg,
-		    "the agent is too old to support a virtual IP; run "
-		    "\"failoverctl agent-restart\"");
-	else if (status != EXIT_DONE)
+	if (status != EXIT_DONE)
 		QUIT(status, "%s", json_text(result, "text"));
-	if (result == NULL || status != EXIT_DONE) {
+	if (result == NULL) {
 		service->order[0] = '\0';
 		wait_because(service, errmsg);
 	}

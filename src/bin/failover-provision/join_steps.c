@@ -65,17 +65,6 @@ join_check(struct join_steps *steps, struct problem *problem)
 	int fails = (int)json_number_of(checked, "fails");
 
 	steps->resumed = json_flag(checked, "touched");
-	if (checked != NULL &&
-	    json_flag(json_object_get(steps->job, "facts"), "observe") &&
-	    !json_flag(checked, "observes")) {
-		problem_set(problem,
-		    "failoverd on host \"%s\" is too old to support --observe",
-		    json_text(steps->job, "host"));
-		problem_hint(problem,
-		    "Install this version of failoverd on that host.");
-		json_decref(checked);
-		return NULL;
-	}
 	if (fails == 0)
 		return checked;
 	problem_set(problem,

@@ -17,6 +17,7 @@
 #include "core/texts.h"
 #include "join_steps.h"
 #include "lib/json_text.h"
+#include "lib/version.h"
 #include "message.h"
 #include "ssh.h"
 #include "target.h"
@@ -211,7 +212,8 @@ read_hello(struct worker *worker, struct problem *problem)
 	    strcmp(json_text(hello, "program"), "failover-provision") != 0) {
 		/* The parser has not changed the line. */
 		rc = no_hello(worker, line, problem);
-	} else if (json_number_of(hello, "protocol") != TARGET_PROTOCOL) {
+	} else if (json_number_of(hello, "protocol") != TARGET_PROTOCOL ||
+	    version_is_too_old(json_text(hello, "version"))) {
 		rc = problem_set(problem,
 		    "host \"%s\" has failoverd %.32s, "
 		    "but this node has " FAILOVERD_VERSION,

@@ -630,9 +630,7 @@ cli_call_confirmed(struct cli *cli, const char *cmd, json_t *args,
 
 		json_object_set_new(copy, "dry_run", json_true());
 		cli_call(cli, dry_run, copy, NULL, answer);
-		/* An older agent does not know the dry run. */
-		if (cli_has(cli, "--dry-run") || (answer->exit != EXIT_DONE &&
-		    answer->exit != EXIT_USAGE_ERROR))
+		if (cli_has(cli, "--dry-run") || answer->exit != EXIT_DONE)
 			goto out;
 		answer_clear(answer);
 	}

@@ -47,11 +47,7 @@ end_preview(const struct cli *cli, const char *change, struct answer *answer)
 		cli_note(
 		    "WARNING: could not check whether the %s would lose "
 		    "logical replication slots or unlogged tables: %s",
-		    change,
-		    answer->exit == EXIT_DONE ||
-			    answer->exit == EXIT_USAGE_ERROR ?
-			"an agent runs an older version of failoverd" :
-			answer_text(answer));
+		    change, answer_text(answer));
 	answer_clear(answer);
 	return 0;
 }

@@ -120,13 +120,6 @@ print_account(FILE *out, const char *node, const json_t *preview,
 	json_t *entry, *lines, *line;
 	size_t i, j;
 
-	/*
-	 * An older agent sends only the "not_kept" list, without
-	 * "configuration".
-	 */
-	snprintf(title, sizeof(title), "  not kept on %s: ", node);
-	if (account == NULL)
-		print_list(out, title, json_object_get(preview, "not_kept"));
 	snprintf(title, sizeof(title), "%sconfiguration of %s on %s%s%s:",
 	    preview == own ? "" : "also in the ", json_text(preview, "manager"),
 	    node, source[0] != '\0' ? ", from " : "", source);

@@ -87,8 +87,7 @@ report_hear_parts(struct coordinator *coordinator, const char *from,
 
 /*
  * Returns the FRAME_PARTS data that preceded a member's report, and releases
- * its buffer, since the data applies to one report only.  Older agents send no
- * such frame, so the result is empty for them.
+ * its buffer, since the data applies to one report only.
  */
 static const struct report_more *
 take_parts(struct coordinator *coordinator, uint32_t member_id)

@@ -32,6 +32,7 @@
 #include "membership/node_defaults.h"
 #include "membership/peer_list.h"
 #include "membership/secrets.h"
+#include "membership/versions.h"
 #include "net/wire.h"
 #include "shutdown.h"
 #include "start_proofs.h"
@@ -59,10 +60,10 @@ look(struct agent_services *table, bool beat)
 	if (beat) {
 		membership_beat(&services->membership);
 		curve_keeper_beat(services->parts.curves);
-		server_certificate_beat(&services->agent.server,
-		    &services->agent.coordinator.view);
+		server_certificate_beat(&services->agent.server);
 		location_beat(&services->agent.server);
 	}
+	versions_turn(&services->agent.links, &services->membership.asker);
 	secrets_turn(&services->membership.secrets);
 	configuration_keeper_turn(&services->configuration);
 	rule_sharing_turn(&services->rules);
@@ -427,8 +428,7 @@ wire_control(struct services *services, struct control_parts *parts)
 	    &services->membership.asker, &services->calls);
 	services->pooler.checker = services->checker;
 	services->backups = backups_new(&agent->server,
-	    &agent->coordinator.view, &services->membership.asker,
-	    agent->server.backup_program);
+	    &services->membership.asker, agent->server.backup_program);
 	*parts = (struct control_parts){ .local = &agent->local,
 		.server = &agent->server,
 		.configuration = &services->configuration,

@@ -32,7 +32,6 @@ secret_status(const struct request *r)
 static void
 propose_secret(struct request *r, bool is_valid, request_fn *then)
 {
-	const struct state *state = &r->local->state;
 	struct command command;
 	struct section_row *row = &command.u.row;
 
@@ -52,14 +51,6 @@ propose_secret(struct request *r, bool is_valid, request_fn *then)
 		    "Remove join_secret_file, and add nodes with "
 		    "failoverctl clone-standby or invite.",
 		    "a join secret cannot be used with an external CA");
-	else if (state->level < LEVEL_RECOVERY &&
-	    !decide_level_is_understood(state, &r->coordinator->view,
-		LEVEL_RECOVERY))
-		request_refuse(r,
-		    "Upgrade and start every member, or run "
-		    "failoverctl remove for one that is lost.",
-		    "the join secret takes effect only when all members are "
-		    "reachable and run this version of failoverd");
 	else
 		request_propose(r, &command, then);
 }

@@ -47,8 +47,7 @@ control_adopt(struct request *r)
 	struct hindrance hindrance;
 	struct command command;
 
-	if (member == NULL || request_awaits_level(r, LEVEL_WATCH) ||
-	    request_awaits_restart(r))
+	if (member == NULL || request_awaits_restart(r))
 		return;
 	coordinator_input(r->coordinator, &input);
 	if (!(request_flag_arg(r, "undo") ?

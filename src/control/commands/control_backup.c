@@ -47,7 +47,7 @@ control_backup_state(struct request *r)
 void
 control_backup_news(struct request *r)
 {
-	backups_propose_report(r->local, &r->coordinator->view, r->args);
+	backups_propose_report(r->local, r->args);
 	request_data(r, NULL);
 }
 
@@ -169,13 +169,16 @@ repositories_for(struct request *r, const struct backup_request *work)
 	}
 	if (verb == VERB_FORMER)
 		return json_array();
+	/* "backup setup" creates the repository before it sends backup-set. */
+	if ((verb == VERB_LOOK || verb == VERB_CREATE) &&
+	    request_refuses_mixed_versions(r))
+		return NULL;
 	if (verb == VERB_LOOK || verb == VERB_CREATE || verb == VERB_UNUSED ||
 	    (verb == VERB_FOUND && work->dry_run)) {
 		list = request_repository(r, work->spec);
 		return list != NULL ? json_pack("[o]", list) : NULL;
 	}
-	if (verb != VERB_LIST && verb != VERB_PLAN && verb != VERB_FIND &&
-	    verb != VERB_WEIGH) {
+	if (verb != VERB_LIST && verb != VERB_PLAN && verb != VERB_FIND) {
 		request_answer(r, EXIT_USAGE_ERROR, NULL,
 		    "unrecognized type of backup request");
 		return NULL;
@@ -282,8 +285,6 @@ control_backup_set(struct request *r)
 		request_refuse(r, NULL, "%s", errmsg);
 		return;
 	}
-	if (request_awaits_level(r, LEVEL_BACKUP))
-		return;
 	snprintf(command.why, sizeof(command.why), "backups %s to %.200s",
 	    given != NULL ? "go" : "no longer go",
 	    given != NULL ? spec->place :

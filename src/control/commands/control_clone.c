@@ -181,9 +181,9 @@ request_checks_repository(struct request *r)
 }
 
 /*
- * "source" remains the node that is copied if the restore fails, or if the new
- * host has an older agent.  A data node that is named "backup" is still meant
- * by that name.  Returns false if the request has been refused.
+ * "source" remains the node that is copied if the restore fails.  A data node
+ * that is named "backup" is still meant by that name.  Returns false if the
+ * request has been refused.
  */
 static bool
 choose_backup(struct request *r, json_t *copy)
@@ -273,13 +273,11 @@ may_compress(struct request *r, const json_t *copy)
 	    r->local->state.pg_major);
 }
 
-/* True: the request has its answer, or is run again. */
+/* True: the request has its answer. */
 static bool
 minds_watching(struct request *r, bool witness)
 {
-	if (request_flag_arg(r, "observe"))
-		return request_awaits_level(r, LEVEL_WATCH);
-	if (witness || !r->local->state.watch.on)
+	if (witness || request_flag_arg(r, "observe") || !r->local->state.watch.on)
 		return false;
 	request_refuse(r, "To add an existing standby, use --observe DIR.",
 	    "the cluster is only observed (monitored but not managed): no "
@@ -313,8 +311,6 @@ control_copy_options(struct request *r, bool witness)
 char *
 control_job_args(struct request *r, json_t *args)
 {
-	const size_t mappings = json_object_size(json_object_get(
-	    json_object_get(args, "copy"), "tablespaces"));
 	char *dump;
 
 	if (request_text_arg(r, "site")[0] != '\0')
@@ -331,9 +327,7 @@ control_job_args(struct request *r, json_t *args)
 		request_refuse(r, "Put long --conf values into the node's "
 		    "failoverd.conf afterwards.", "the request to add a node is "
 		    "too long: %zu bytes, at most %d", strlen(dump), JOB_ARGS_MAX);
-	else if ((strlen(dump) <= SHORT_ARGS_MAX &&
-	    mappings <= SHORT_MAPPINGS_MAX) ||
-	    !request_awaits_level(r, LEVEL_RECOVERY))
+	else
 		return dump;
 	free(dump);
 	return NULL;

@@ -300,9 +300,6 @@ change_next(struct request *r)
 		    sync_site_cost(r) : "changed", sync_site_warning(r), NULL);
 		return;
 	}
-	/* First, so that an archive_command never runs without the gate. */
-	(void)decide_next_level(&r->local->state, &r->coordinator->view,
-	    &wanted, &command);
 	request_propose_or(r, &command, changed, not_changed);
 }
 
@@ -323,15 +320,6 @@ refusal_json(const struct request *r, const char *errmsg)
 	return NULL;
 }
 
-/* Asking less of the standbys is the way on while some of them are lost. */
-static bool
-awaits_level_of(struct request *r, const struct settings *wanted)
-{
-	return wanted->durability_is_given || wanted->sync_standbys_is_given ?
-	    request_awaits_urgent_level(r, settings_level(wanted)) :
-	    request_awaits_level(r, settings_level(wanted));
-}
-
 void
 control_config_set(struct request *r)
 {
@@ -347,18 +335,8 @@ control_config_set(struct request *r)
 		    "%s", errmsg);
 		return;
 	}
-	SETTING_EACH(row)
-		if (setting_differs(row, &r->local->state.settings, &wanted) &&
-		    !decide_setting_is_understood(&r->local->state,
-		    &r->coordinator->view, row)) {
-			request_refuse(r, "Run failoverctl status --verbose.",
-			    "this setting needs the same version of failoverd "
-			    "on all members");
-			return;
-		}
 	if (!sync_site_allows(r, &wanted) || request_awaits_tls(r, &wanted) ||
-	    !request_may_change(r, &(struct change){ .settings = &wanted }) ||
-	    awaits_level_of(r, &wanted))
+	    !request_may_change(r, &(struct change){ .settings = &wanted }))
 		return;
 	if (config_set_read(r->args).dry_run) {
 		json_t *changes = changes_json(&r->local->state.settings, &wanted);

@@ -37,7 +37,6 @@ member_json(const struct request *r, const struct member *member)
 
 	return MESSAGE_JSON_OF(config_member, .name = member->name,
 	    .has_data = member->has_data, .is_reachable = reporting,
-	    .is_older = reporting && report->level < LEVEL_CONFIGURATION,
 	    .is_observed = member->phase == MEMBER_WATCHED,
 	    .is_running = reporting && report->pg_state == PG_RUNNING);
 }
@@ -251,8 +250,6 @@ control_config_commit(struct request *r)
 		    "the request does not specify a PostgreSQL configuration");
 		return;
 	}
-	if (request_awaits_urgent_level(r, LEVEL_CONFIGURATION))
-		return;
 	/* failoverctl repeats a request that the coordinator did not answer. */
 	if (config_commit_read(r->args).dry_run ||
 	    configuration_id_equals(&command.u.configuration.id,

@@ -130,10 +130,6 @@ tell_loss(struct request *r, struct loss *loss)
 		trace_add(&loss->trace, "the lost nodes must stay off unless they "
 		    "can reach %s; otherwise they can run a second primary",
 		    local->conf.node);
-	if (site_force_level_alone(local) > local->state.level)
-		trace_add(&loss->trace, "the format level rises to %u, so hosts "
-		    "with an older failoverd must be upgraded before they are "
-		    "added", site_force_level_alone(local));
 }
 
 /* Fills in the loss.  0, or the request has been refused. */

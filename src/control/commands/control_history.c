@@ -38,7 +38,6 @@ control_events(struct request *r)
 	json_int_t after = json_number_of(r->args, "after");
 	uint64_t first = after > 0 ? (uint64_t)after + 1 : 0;
 
-	/* An older failoverctl asks only once, and wants the newest. */
 	if (!request_flag_arg(r, "older") && first < state_event(state, 0)->id)
 		first = state_event(state, 0)->id;
 	request_data(r, json_pack("{s:o}", "events",

@@ -178,8 +178,7 @@ awaits_source(struct request *r, const struct member *member,
 	if (request_flag_arg(r, "dry_run") || choice ==
 	    clone_choice_find(state, member, state->next_incarnation))
 		return false;
-	if (!request_may_propose(r, reclone) ||
-	    request_awaits_level(r, LEVEL_RECOVERY))
+	if (!request_may_propose(r, reclone))
 		return true;
 	request_new_command(&command, CMD_SECTION);
 	clone_choice_row(member, choice != BACKUP_BY_SETTING ?

@@ -105,8 +105,7 @@ control_silence(struct request *r)
 	struct command command;
 	struct section_row *row = &command.u.row;
 
-	if (!may_silence(r, code, subject, until_us) ||
-	    request_awaits_level(r, LEVEL_RECOVERY))
+	if (!may_silence(r, code, subject, until_us))
 		return;
 	request_new_command(&command, CMD_SECTION);
 	row->tag = SECTION_SILENCES;

@@ -34,9 +34,7 @@ request_new_site(struct request *r, char site[NAME_MAX_LEN + 1])
 
 	if (site_parse(request_text_arg(r, "site"), site, errmsg) != 0)
 		return request_refuse(r, NULL, "%s", errmsg);
-	if (site[0] != '\0')
-		return !request_awaits_level(r, LEVEL_SITES);
-	if (!sites_in_effect(state))
+	if (site[0] != '\0' || !sites_in_effect(state))
 		return true;
 	snprintf(errmsg, sizeof(errmsg),
 	    "Add --site NAME%s. The cluster has these sites: %s.",
@@ -96,13 +94,6 @@ control_site(struct request *r)
 	}
 	if (strcmp(member->site, site) == 0) {
 		request_done(r, NULL, "nothing to change");
-		return;
-	}
-	if (request_awaits_level(r, LEVEL_SITES))
-		return;
-	/* The level has yet to rise, so no other member has a site. */
-	if (r->local->state.level < LEVEL_SITES) {
-		request_done(r, NULL, DRY_RUN_ACCEPTED);
 		return;
 	}
 	request_new_command(&command, CMD_MEMBER_SITE);

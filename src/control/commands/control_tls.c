@@ -92,8 +92,6 @@ describe_problems(const struct request *r, bool own_files, char *text,
 		    json_text(data, "problem") :
 		    json_text(line, "text");
 
-		if (json_number_of(line, "exit") == EXIT_USAGE_ERROR)
-			problem = "the agent is too old for this setting";
 		if (problem[0] != '\0' &&
 		    own_files !=
 			json_is_false(json_object_get(data, "own_files")))

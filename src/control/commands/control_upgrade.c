@@ -13,17 +13,6 @@
 /* A restarted agent knows its PostgreSQL and has its lease within this time. */
 #define AGENTS_MS 5000
 
-/* Only LEVEL_RECOVERY can undo a rollback, but older agents do without it. */
-static bool
-awaits_level(struct request *r)
-{
-	return request_awaits_level(r,
-	    decide_level_is_understood(&r->local->state, &r->coordinator->view,
-		LEVEL_RECOVERY) ?
-		LEVEL_RECOVERY :
-		LEVEL_UPGRADE);
-}
-
 /* ---- trying and starting ---- */
 
 static void
@@ -32,7 +21,6 @@ try_it(struct request *r)
 	struct database_verdict verdict;
 
 	if (upgrade_make_plan(r, &verdict) &&
-	    !request_awaits_level(r, LEVEL_UPGRADE) &&
 	    !request_awaits_losses(r, LOSSES_UPGRADE, 0))
 		upgrade_round(r, "try",
 		    upgrade_describe_plan(r, &verdict.command.u.upgrade.plan));
@@ -69,9 +57,8 @@ start(struct request *r)
 {
 	struct database_verdict verdict;
 
-	if (!upgrade_make_plan(r, &verdict) || awaits_level(r))
-		return;
-	request_propose(r, &verdict.command, planned);
+	if (upgrade_make_plan(r, &verdict))
+		request_propose(r, &verdict.command, planned);
 }
 
 static void
@@ -155,7 +142,7 @@ roll_back(struct request *r)
 			describe(r, &verdict);
 	} else if (verdict.command.type == CMD_JOB_START)
 		request_start_job(r, &verdict.command);
-	else if (!awaits_level(r))
+	else
 		request_agree(r, &verdict.command);
 }
 

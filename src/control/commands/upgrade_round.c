@@ -156,15 +156,6 @@ upgrade_round(struct request *r, const char *work, json_t *data)
 	request_await_answers(r, WORK, INT64_MAX, conclude_round);
 }
 
-/* Older agents do not know that work. */
-static bool
-can_verify(const struct request *r, const struct member *member)
-{
-	const struct report *report = request_report(r, member->id);
-
-	return report != NULL && report->level >= LEVEL_RECOVERY;
-}
-
 bool
 upgrade_awaits_trial(struct request *r, uint32_t major,
     const struct member *holder)
@@ -180,7 +171,7 @@ upgrade_awaits_trial(struct request *r, uint32_t major,
 	for (uint32_t i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 
-		if (can_verify(r, member) &&
+		if (request_report(r, member->id) != NULL &&
 		    (member == holder ||
 			(major != state->pg_major && member != stays &&
 			    upgrade_takes_part(member))))

@@ -307,8 +307,6 @@ static bool
 store_damage(const struct facts *f, struct decision *d,
     const struct collation_damage *damage, const char *event)
 {
-	if (f->state->level < LEVEL_RECOVERY)
-		return decide_raise_level(f, d, LEVEL_RECOVERY);
 	decide_command(f, d, CMD_SECTION, "%s", event);
 	d->command.u.row = (struct section_row){ .tag = SECTION_COLLATIONS,
 		.key = COLLATIONS_KEY };

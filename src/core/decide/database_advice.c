@@ -36,8 +36,6 @@ advise_rollback(const struct decide_input *in, struct database_advice *advice)
 	const struct member *holder = way_back_find(in);
 
 	return holder != NULL && way_back_is_needed(in) &&
-	    (state->level >= LEVEL_RECOVERY ||
-		state_can_roll_back_to(state, holder)) &&
 	    advise(advice, ADVICE_ROLL_BACK, holder,
 		"no reachable node runs PostgreSQL %u; if none comes back, the "
 		"cluster can go on from %s on PostgreSQL %u, without the "

@@ -934,8 +934,6 @@ static const struct {
 	{ IN(REIGN_OPEN) | IN(REIGN_SEALING), decide_pass_on,
 	    "a failover cannot finish and a node is unreachable -> transfer the "
 	    "coordinator role" },
-	{ CALM, decide_level,
-	    "all members are upgraded -> raise the format level" },
 	{ CALM, decide_store,
 	    "a member has saved a newer version of its state files -> record "
 	    "that version" },

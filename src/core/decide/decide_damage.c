@@ -30,7 +30,7 @@ standby_report(const struct facts *f, uint32_t member_id)
 	return &hearing->report;
 }
 
-/* Older agents report only where the refusals began. */
+/* The end is unknown if the server refuses its agent too. */
 static bool
 is_amid_refusals(const struct report *primary, lsn_t lsn)
 {

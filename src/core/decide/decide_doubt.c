@@ -196,8 +196,6 @@ decide_doubts(const struct facts *f, struct decision *d, struct trace *trace)
 
 	if (least == DOUBT_NONE)
 		return false;
-	if (f->state->level < LEVEL_RECOVERY)
-		return decide_raise_level(f, d, LEVEL_RECOVERY);
 	for (uint32_t i = 0; i < f->state->member_count; i++) {
 		const struct member *member = &f->state->members[i];
 		const struct report *report = present_report(f, member);

@@ -51,7 +51,7 @@ decide_row_fn decide_restart, decide_stuck;		/* decide_restart.c */
 /* decide_member.c */
 decide_row_fn decide_late, decide_membership, decide_learner, decide_renewal,
     decide_reclone, decide_transfer, decide_pass_on;
-decide_row_fn decide_level, decide_store;		/* decide_level.c */
+decide_row_fn decide_store;				/* decide_store.c */
 decide_row_fn decide_offered_tls;			/* decide_tls.c */
 decide_row_fn decide_secret, decide_key;		/* decide_secret.c */
 decide_row_fn decide_upstream, decide_lag;		/* decide_upstream.c */
@@ -209,11 +209,6 @@ bool	decide_awaits_collations(const struct facts *f,
 	    const struct candidate *best, struct trace *trace);
 /* Under a seal: is f->named_id still awaited before another is promoted? */
 bool	decide_awaits_named(const struct facts *f);
-
-/* ---- decide_level.c ---- */
-/* Proposes that level, unless some agent does not understand it. */
-bool	decide_raise_level(const struct facts *f, struct decision *d,
-	    uint32_t level);
 
 /* ---- decide_loss.c ---- */
 /*

@@ -168,9 +168,6 @@ find_next(const struct facts *f, const struct member *member, enum remedy *next)
 	if (f->phase != REIGN_OPEN || f->paused || f->job != NULL ||
 	    f->restart != NULL)
 		return HOLD_TURN;
-	if (f->state->level < LEVEL_RECOVERY &&
-	    !decide_level_is_understood(f->state, f->in->view, LEVEL_RECOVERY))
-		return HOLD_LEVEL;
 	if (!leads)
 		return hold_standby(f, member, *next, wait_ms);
 	return found->trouble == TROUBLE_NO_LOGIN && is_standby_barred(f) ?
@@ -259,12 +256,8 @@ decide_record_replacement(const struct facts *f, struct decision *d)
 	    (last.fault == fault && last.incarnation == primary->incarnation) ||
 	    f->state->sections.len > SECTIONS_MAX - SECTION_KEY_MAX)
 		return;
-	if (f->state->level >= LEVEL_RECOVERY) {
-		decide_command(f, d, CMD_SECTION, "%s", "");
-		(void)store_order(f, d, primary, REMEDY_REPLACE, fault);
-	} else if (decide_level_is_understood(f->state, f->in->view,
-		       LEVEL_RECOVERY))
-		(void)decide_raise_level(f, d, LEVEL_RECOVERY);
+	decide_command(f, d, CMD_SECTION, "%s", "");
+	(void)store_order(f, d, primary, REMEDY_REPLACE, fault);
 }
 
 static bool
@@ -287,11 +280,6 @@ order_remedy(const struct facts *f, struct decision *d,
 	}
 	if (find_next(f, member, &next) != HOLD_NONE)
 		return false;
-	if (f->state->level < LEVEL_RECOVERY) {
-		trace_add(trace, "%s needs a remedy -> raise the format level",
-		    member->name);
-		return decide_raise_level(f, d, LEVEL_RECOVERY);
-	}
 	decide_command(f, d, CMD_SECTION, "%s %s, and is to be %s%s%s",
 	    member->name, trouble_rows[found->trouble].words,
 	    remedy_rows[next].words, found->reason[0] != '\0' ? ": " : "",

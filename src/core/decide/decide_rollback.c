@@ -23,8 +23,7 @@ choose_holder(const struct decide_input *in, struct database_verdict *verdict)
 	const struct report_way_back *report;
 
 	verdict->member = way_back_find(in);
-	if (verdict->member != NULL && state->level >= LEVEL_RECOVERY &&
-	    way_back_is_needed(in))
+	if (verdict->member != NULL && way_back_is_needed(in))
 		return true;
 	verdict->member = state_kept_member(state);
 	if (verdict->member == NULL || verdict->member->leaving)
@@ -68,9 +67,6 @@ make_entry(const struct decide_input *in, struct database_verdict *verdict,
 	    "the cluster returns to PostgreSQL %u on %s, by order of the "
 	    "operator; data loss accepted%s",
 	    way_back_major(in, member), member->name, remark);
-	update->change = UPGRADE_ROLL_BACK;
-	if (in->state->level < LEVEL_RECOVERY)
-		return;
 	update->change = UPGRADE_RETURN;
 	update->holder = (struct upgrade_holder){ member->id,
 		report->system_identifier, report->timeline, report->lsn };
@@ -81,7 +77,6 @@ upgrade_judge_rollback(const struct decide_input *in,
     struct database_verdict *verdict)
 {
 	const struct state *state = in->state;
-	const bool has_level = state->level >= LEVEL_RECOVERY;
 
 	if (!check(in, verdict))
 		return false;
@@ -89,7 +84,7 @@ upgrade_judge_rollback(const struct decide_input *in,
 	    state_phase(state) == REIGN_OPEN)
 		return verdict_refuse(verdict, "Run failoverctl jobs.",
 		    "a rollback is already in progress");
-	if (has_level && primary_is_healthy(state, in->view, in->now) &&
+	if (primary_is_healthy(state, in->view, in->now) &&
 	    state_running_job(state, 0) == NULL &&
 	    !RULE_OFF("rollback-archives")) {
 		(void)verdict_command(in, verdict, CMD_JOB_START,
@@ -98,7 +93,7 @@ upgrade_judge_rollback(const struct decide_input *in,
 		    state_reign(state)->primary_id);
 		return true;
 	}
-	if (has_level && way_back_report(in, verdict->member) == NULL)
+	if (way_back_report(in, verdict->member) == NULL)
 		return verdict_refuse(verdict, "Try again in a few seconds.",
 		    "%s has not checked its data directory yet",
 		    verdict->member->name);

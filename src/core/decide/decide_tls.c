@@ -80,7 +80,7 @@ decide_offered_tls(const struct facts *f, struct decision *d,
 	if (mode == SSLMODE_VERIFY_FULL && are_clocks_apart(f))
 		mode = SSLMODE_REQUIRE;
 	/* One node's certificate must not take the root certificate from all. */
-	if (mode == tls->offered || f->state->level < LEVEL_RECOVERY ||
+	if (mode == tls->offered ||
 	    (!replication_tls_is_auto(tls) &&
 		replication_tls_uses_server_ca(tls)))
 		return false;

@@ -113,8 +113,7 @@ may_be_starting(const struct decide_input *in, const struct member *member)
 	if (member->id == state_reign(state)->primary_id)
 		return !primary_is_healthy(state, in->view, in->now);
 	if (member->kept)
-		return state->level >= LEVEL_RECOVERY &&
-		    way_back_report(in, member) == NULL;
+		return way_back_report(in, member) == NULL;
 	return member->has_data &&
 	    !view_of(in->view, member->id)->report.receiver_streaming;
 }

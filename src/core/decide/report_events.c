@@ -4,8 +4,6 @@
  * An event arises from a difference to the member's previous report.  A new
  * coordinator has no previous report.  It must not repeat events that are
  * already recorded, but must add what happened while there was no coordinator.
- * Older agents do not report when something happened, so for them it can only
- * guess.
  */
 #include "core/report_events.h"
 
@@ -108,8 +106,7 @@ stray_killed(const struct report_context *h, char *what)
 	set_text(what, STRAY_KILLED);
 	if (h->before != NULL)
 		return has_risen(h, h->before->strays, h->report->strays);
-	return at_us != 0 ? is_missing(h, what, at_us) :
-			    !is_recorded(h, what, h->wall_us - EVENT_REPEAT_US);
+	return is_missing(h, what, at_us);
 }
 
 /*
@@ -127,8 +124,7 @@ taken_back(const struct report_context *h, char *what)
 	if (h->before != NULL)
 		return has_risen(h, h->before->taken_back,
 		    h->report->taken_back);
-	return at_us != 0 ? is_missing(h, what, at_us) :
-			    !is_recorded(h, what, INT64_MIN);
+	return is_missing(h, what, at_us);
 }
 
 static bool
@@ -149,7 +145,7 @@ diverged(const struct report_context *h, char *what)
 	if (h->before != NULL)
 		return has_risen(h, h->before->divergences,
 		    report->divergences);
-	return at_us != 0 && is_missing(h, what, at_us);
+	return is_missing(h, what, at_us);
 }
 
 static bool

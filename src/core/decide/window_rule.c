@@ -197,10 +197,6 @@ begin_step(struct window_round *r, struct window_step step)
 	window_step_text(r->f.in, step, text);
 	if (window_holds(r->f.in, step, r->move->held))
 		return false;
-	if (state->level < LEVEL_RECOVERY) {
-		decide_level_command(LEVEL_RECOVERY, &r->move->command);
-		return true;
-	}
 	if (!step.is_now && (node->tries >> 2 * step.kind & 3) >= TRIES_MAX &&
 	    !RULE_OFF("window-tries-twice"))
 		return stop(r, "it has tried twice to %s", text);
@@ -252,7 +248,6 @@ note_checksums(struct window_round *r)
 	const uint8_t state = checksum_state_of_all(r->f.in);
 
 	if (state <= CHECKSUMS_UNKNOWN || r->f.phase != REIGN_OPEN ||
-	    r->f.state->level < LEVEL_RECOVERY ||
 	    r->record.checksums.of_all == state ||
 	    !checksum_agents_are_ready(r->f.in))
 		return false;
@@ -270,7 +265,7 @@ add_checksums(struct window_round *r, bool is_open)
 	int64_t *announced_s = &r->record.checksums.announced_s;
 	char text[TEXT_MAX_LEN + 1], schedule[SETTING_TEXT_MAX];
 
-	if (step.member_id == 0 || in->state->level < LEVEL_RECOVERY)
+	if (step.member_id == 0)
 		return false;
 	if (checksum_time_of(in->state, step.member_id) ==
 		CHECKSUMS_ON_SCHEDULE &&

@@ -195,7 +195,7 @@ find_unrest(const struct facts *f, const struct member *member)
 		!decide_has_streamed_long(f, member)))
 		return "is down, or has only just come back";
 	if (!host->is_known)
-		return "has an agent that has just started, or is too old";
+		return "has an agent that has just started";
 	return host->is_installing ? "is installing packages" : NULL;
 }
 

@@ -171,7 +171,7 @@ combine(const struct service_evidence *evidence, int64_t slack_ms,
 
 /*
  * Returns true if a primary served between the two epochs although no agent
- * knows of its period, because that primary's agent was too old to tell.
+ * knows of its period.
  */
 static bool
 has_unknown_period(const struct state *state, uint64_t from, uint64_t to)

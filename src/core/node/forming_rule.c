@@ -369,7 +369,6 @@ decide_attempt(struct forming_case *c)
 		because(c, FORMING_settling, NULL);
 }
 
-/* An agent that cannot store it must not keep the cluster closed. */
 static bool
 majority_is_finished(const struct forming_input *in)
 {
@@ -377,8 +376,7 @@ majority_is_finished(const struct forming_input *in)
 
 	for (const struct forming_facts *peer = in->peers;
 	     peer < in->peers + in->count; peer++)
-		count += is_formed(peer, &in->self) &&
-		    (peer->record.is_finished || !peer->stores_finished);
+		count += is_formed(peer, &in->self) && peer->record.is_finished;
 	return count > in->count / 2 || RULE_OFF("form-finish-known");
 }
 

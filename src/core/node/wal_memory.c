@@ -263,8 +263,7 @@ wal_memory_may_follow(const struct wal_memory *memory,
 	if (went_back && answer == WAL_ANSWER_NO_LINK)
 		return RULE_OFF("primary-link-awaited");
 	/* The primary cannot compare a record whose segment it has recycled. */
-	return answer == WAL_ANSWER_SAME || answer == WAL_ANSWER_OLD_AGENT ||
-	    waited_ms >= WAL_ANSWER_WAIT_MS;
+	return answer == WAL_ANSWER_SAME || waited_ms >= WAL_ANSWER_WAIT_MS;
 }
 
 /* ---- WAL that must not be rewound ---- */

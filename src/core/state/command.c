@@ -279,31 +279,17 @@ site_of_newcomer(struct command *command)
 	}
 }
 
-/* Returns true if the command exceeds a limit of the levels below 8. */
+/* A cluster that was created with more than level 7 holds began at level 8. */
 static bool
-is_long(const struct command *command)
+is_long_bootstrap(const struct command *command)
 {
-	const struct repository_spec *spec = &command->u.repository.spec;
 	const struct settings *settings = &command->u.bootstrap.settings;
 
-	switch (command->type) {
-	case CMD_BOOTSTRAP:
-		return command->u.bootstrap.rows_len > 0 ||
-		    strlen(settings->archive_command) > SHORT_LINE_MAX ||
-		    strlen(settings->restore_command) > SHORT_LINE_MAX ||
-		    strlen(settings->clone_command) > SHORT_LINE_MAX;
-	case CMD_SETTING:
-		return strlen(command->u.setting.line) > SHORT_LINE_MAX;
-	case CMD_REPOSITORY:
-		return strlen(spec->options) > SHORT_OPTIONS_MAX ||
-		    strlen(spec->query) > SHORT_QUERY_MAX;
-	case CMD_RESTORE:
-		return strlen(command->u.restore.restore.plan) > SHORT_PLAN_MAX;
-	case CMD_JOB_START:
-		return strlen(command->u.job.args) > SHORT_ARGS_MAX;
-	default:
-		return false;
-	}
+	return command->type == CMD_BOOTSTRAP &&
+	    (command->u.bootstrap.rows_len > 0 ||
+	    strlen(settings->archive_command) > SHORT_LINE_MAX ||
+	    strlen(settings->restore_command) > SHORT_LINE_MAX ||
+	    strlen(settings->clone_command) > SHORT_LINE_MAX);
 }
 
 static void
@@ -319,10 +305,6 @@ format_at(struct codec *codec, struct command *command, uint32_t level)
 		format_section_rows(codec, command->u.bootstrap.rows,
 		    &command->u.bootstrap.rows_len,
 		    sizeof(command->u.bootstrap.rows));
-	/* An older agent would stop at an entry that it cannot read. */
-	if (level < LEVEL_RECOVERY && is_long(command) &&
-	    !RULE_OFF("long-needs-level"))
-		codec_fail(codec);
 }
 
 uint32_t
@@ -331,7 +313,7 @@ command_level(const struct command *command)
 	const struct replication_tls *tls = &command->u.bootstrap.settings.tls;
 	const char *site = site_of_newcomer(codec_source(command));
 
-	if (command->type >= CMD_SECTION || is_long(command) ||
+	if (command->type >= CMD_SECTION || is_long_bootstrap(command) ||
 	    (command->type == CMD_UPGRADE &&
 	    command->u.upgrade.change == UPGRADE_RETURN))
 		return LEVEL_RECOVERY;
@@ -355,7 +337,7 @@ command_level(const struct command *command)
 void
 command_encode(const struct command *command, struct buf *buf)
 {
-	command_encode_at(command, command_level(command), buf);
+	command_encode_at(command, LEVEL_NEWEST, buf);
 }
 
 void
@@ -399,7 +381,6 @@ set_setting_row(struct command *command, const struct setting_row *row,
 	memset(&command->u, 0, sizeof(command->u));
 	command->type = CMD_SECTION;
 	command->u.row.tag = SECTION_SETTINGS;
-	command->u.row.required = row->storage == SETTING_REQUIRED;
 	strcpy(command->u.row.key, row->name);
 	if (setting_needs_row(row, wanted))
 		strcpy(command->u.row.value, setting_text(row, wanted, text));

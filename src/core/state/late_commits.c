@@ -54,7 +54,7 @@ late_commits_allow_clone(const struct member *member,
 	    report->more.site.late != LATE_COMMITS_NONE &&
 	    !RULE_OFF("late-not-recloned"))
 		return false;
-	/* A released agent may ask for a clone in spite of a conflict. */
+	/* WAL that conflicts may hold acknowledged commits. */
 	if (report->more.wal_state.fault == WAL_FAULT_CONFLICT &&
 	    report->more.copy != COPY_BROKEN)
 		return false;

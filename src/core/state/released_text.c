@@ -90,16 +90,6 @@ released_event_is(const char *text, const char *node, const char *words)
 	    text_starts(text + strlen(node), words);
 }
 
-/* A node name never contains a quote or a space. */
-bool
-released_refusal_is(const char *text, const char *before, const char *words)
-{
-	const size_t name = strlen(before);
-
-	return text_starts(text, before) &&
-	    text_starts(text + name + strcspn(text + name, "\" "), words);
-}
-
 bool
 job_has_named_transaction(const struct job *job)
 {
@@ -189,12 +179,6 @@ released_corrupt_file(const char *text, char file[256])
 }
 
 bool
-released_is_not_kept(const char *text)
-{
-	return text_starts(text, "not kept: ");
-}
-
-bool
 released_names_command(const char *message)
 {
 	return strstr(message, "failoverctl") != NULL;
@@ -215,15 +199,6 @@ released_missing_mb(const char *text)
 	     *text >= '0' && *text <= '9' && mb < 100000000; text++)
 		mb = 10 * mb + (unsigned long)(*text - '0');
 	return mb;
-}
-
-void
-released_refused_setting(const char *text, char name[64])
-{
-	const char *quote = strchr(text, '"'),
-		   *word = quote != NULL ? quote + 1 : "";
-
-	shorten_format(name, 64, "%.*s", (int)strcspn(word, "\""), word);
 }
 
 bool

@@ -317,8 +317,7 @@ settings_level(const struct settings *settings)
 	SETTING_EACH(row) {
 		if (setting_is_default(row, settings))
 			continue;
-		if (setting_needs_row(row, settings) || (row->unit == NULL &&
-		    strlen(value_of(row, settings)) > SHORT_LINE_MAX))
+		if (setting_needs_row(row, settings))
 			return LEVEL_RECOVERY;
 		if (row->storage > level)
 			level = row->storage;

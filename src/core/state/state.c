@@ -129,6 +129,12 @@ state_apply_bootstrap(struct state *state, const struct command *command,
 }
 
 bool
+state_awaits_level(const struct state *state)
+{
+	return state->level < LEVEL_NEWEST;
+}
+
+bool
 state_apply_level(struct state *state, const struct command *command,
     uint64_t index, char *why)
 {

@@ -69,7 +69,7 @@ announce(struct server *server)
 		struct wal_message message = { .type = WAL_ANNOUNCEMENT };
 
 		if (!link->wal.greeted ||
-		    (leads && link->wal.understands &&
+		    (leads && link->wal.peer_greeted &&
 			(link->wal.told_epoch != flush_position(server).epoch ||
 			    acknowledged_compare(link->wal.told,
 				local->wal_memory.cluster) != 0)))
@@ -174,9 +174,9 @@ wal_announce_frame(struct server *server, struct agent_link *link,
 	struct reader reader;
 
 	reader_init(&reader, data, len);
+	link->wal.peer_greeted = true;
 	if (wire_get_wal_check(&reader, &message) != 0 || !refresh_owner(local))
 		return;
-	link->wal.understands = true;
 	if (!RULE_OFF("position-announced"))
 		wal_memory_receive(&local->wal_memory, message.acknowledged);
 	if (position_compare(message.flush, server->wal.primary_flush) > 0)

@@ -13,11 +13,6 @@
 #include "execute/lease_client.h"
 #include "lib/log.h"
 
-/*
- * An agent that sends no WAL announcement within this time is assumed to run an
- * older release.
- */
-#define GREETING_WAIT_MS 300
 /* A check that has not been polled for this long is started again. */
 #define CHECK_STALE_MS 1000
 
@@ -94,14 +89,6 @@ is_current(const struct server *server, const struct order *order, bool primary)
 }
 
 static bool
-may_still_greet(const struct server *server, const struct agent_link *link)
-{
-	return !link->wal.understands &&
-	    monotime_diff_ms(server->local->now, link->up_since) <
-	    GREETING_WAIT_MS;
-}
-
-static bool
 is_patient(const struct server *server)
 {
 	return server->wal.start.asks &&
@@ -115,8 +102,7 @@ awaits(const struct server *server, const struct agent_link *link, bool is_due)
 {
 	return is_patient(server) &&
 	    (!link->silent || RULE_OFF("silent-not-awaited")) &&
-	    (may_still_greet(server, link) ||
-		(link->wal.understands && is_due));
+	    (link->wal.peer_greeted ? is_due : link->member_id != 0);
 }
 
 static bool
@@ -384,16 +370,13 @@ wal_check_went_back(const struct server *server)
 }
 
 static enum wal_answer
-answer_of(const struct server *server, const struct agent_link *primary,
-    uint64_t epoch)
+answer_of(const struct agent_link *primary, uint64_t epoch)
 {
 	if (primary == NULL)
 		return WAL_ANSWER_NO_LINK;
-	if (primary->wal.agreed && primary->wal.sent_epoch == epoch)
-		return WAL_ANSWER_SAME;
-	return primary->wal.understands || may_still_greet(server, primary) ?
-	    WAL_ANSWER_PENDING :
-	    WAL_ANSWER_OLD_AGENT;
+	return primary->wal.agreed && primary->wal.sent_epoch == epoch ?
+	    WAL_ANSWER_SAME :
+	    WAL_ANSWER_PENDING;
 }
 
 bool
@@ -407,7 +390,7 @@ wal_check_may_follow(struct server *server, const struct order *order,
 	    monotime_diff_ms(local->now, primary->up_since);
 
 	return wal_memory_may_follow(&local->wal_memory, &local->state,
-	    server->wal.end, answer_of(server, primary, order->epoch),
+	    server->wal.end, answer_of(primary, order->epoch),
 	    link_age_ms < order_age_ms ? link_age_ms : order_age_ms);
 }
 

@@ -228,7 +228,7 @@ respond_to_standbys_ahead(struct server *server)
 			continue;
 		if (link->wal.match == WAL_MATCH_MISSING && !link->wal.rejected)
 			ahead++;
-		else if (link->wal.tail_known || !link->wal.understands)
+		else if (link->wal.tail_known)
 			following++;
 	}
 	return wal_primary_response(list->count, ahead, following);
@@ -333,7 +333,7 @@ is_tail_due(const struct server *server, const struct agent_link *link)
 	const struct order *order = server->order;
 
 	if (order->kind != ORDER_FOLLOW || !guarded_is_running(server) ||
-	    wal_check_has_conflict(server) || !link->wal.understands)
+	    wal_check_has_conflict(server) || !link->wal.peer_greeted)
 		return false;
 	return link->wal.sent_epoch != order->epoch ||
 	    (!link->wal.agreed && !server->looked.receiver_streaming &&
@@ -361,7 +361,7 @@ ask_for_tails(struct server *server)
 		struct wal_message message = { .type = WAL_QUESTION,
 			.number = number };
 
-		if (link->wal.asked == number || !link->wal.understands)
+		if (link->wal.asked == number || !link->wal.peer_greeted)
 			continue;
 		link->wal.asked = number;
 		wal_announce_send(server, link, &message);

@@ -32,7 +32,7 @@ struct alarm_peer {
 	monotime_t link_since;
 	/* values of alarms->changes that the peer has, and is being sent */
 	uint64_t told, telling;
-	bool supports_alarms, has_hook, has_coordinator;
+	bool has_answered, has_hook, has_coordinator;
 	/* until then, the peer is assumed to be sending an alarm */
 	monotime_t sending_until;
 };

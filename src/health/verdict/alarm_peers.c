@@ -57,7 +57,7 @@ take_message(struct alarm_peer *peer, const json_t *message)
 {
 	const monotime_t now = peer->alarms->local->now;
 
-	peer->supports_alarms = true;
+	peer->has_answered = true;
 	peer->has_hook = json_flag(message, "has_hook");
 	peer->has_coordinator = json_flag(message, "has_coordinator");
 	peer->sending_until = json_flag(message, "sending") ?
@@ -77,19 +77,14 @@ alarms_exchange(struct alarms *alarms, const char *node, const json_t *message)
 	return own_message(alarms);
 }
 
-/* An older agent answers without data, and is not asked again on this link. */
 static void
 answered(void *arg, json_t *line)
 {
 	struct alarm_peer *peer = arg;
-	const json_t *message = json_object_get(line, "data");
 
-	if (json_object_get(message, "has_hook") != NULL) {
+	if (line != NULL) {
 		peer->told = peer->telling;
-		take_message(peer, message);
-	} else if (line != NULL) {
-		peer->told = UINT64_MAX;
-		peer->supports_alarms = peer->has_hook = false;
+		take_message(peer, json_object_get(line, "data"));
 	}
 	peer->telling = 0;
 }
@@ -129,6 +124,6 @@ alarm_hook_exists(const struct alarms *alarms)
 bool
 alarm_peer_is_available(const struct alarm_peer *peer)
 {
-	return peer->supports_alarms && is_member(peer) &&
+	return peer->has_answered && is_member(peer) &&
 	    link_ping_reaches(peer->alarms->local, peer->name);
 }

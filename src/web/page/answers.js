@@ -1,8 +1,5 @@
 /*
  * answers.js - the first screen: the verdict and the four answers.
- *
- * The status comes from the coordinator, which may be an older agent whose
- * status lacks the newer fields.
  */
 
 /* Maps each health value to its label, its symbol and its CSS class. */
@@ -66,15 +63,12 @@ function showUnknown(id, text) {
 
 /* ---- Can the application write? ---- */
 
-function showWrites({ writes, health }, isOld) {
+function showWrites({ writes }, isOld) {
 	if (isOld)
 		showUnknown("writes", "This page has lost its agent. Open the web UI " +
 		    "of another node.");
-	else if (!writes && health === "no-primary")
-		showAnswer("writes", "alarm", "No", cutText("", "No primary is working."));
-	else if (writes?.possible == null)
-		showUnknown("writes", writes?.text ??
-		    "The coordinator runs an older version of failoverd.");
+	else if (writes.possible == null)
+		showUnknown("writes", writes.text);
 	else
 		showAnswer("writes", writes.possible ? "good" : "alarm",
 		    writes.possible ? "Yes" : "No", cutText("", writes.text));

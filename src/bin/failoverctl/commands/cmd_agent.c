@@ -15,6 +15,7 @@
 #include "core/sites.h"
 #include "core/tags.h"
 #include "core/typed.h"
+#include "lib/version.h"
 #include "net/control.h"
 
 #define BACK_MS		60000	/* until a restarted agent must be back */
@@ -62,9 +63,14 @@ restart_one(struct cli *cli, const char *node, struct answer *answer)
 {
 	json_t *before = cli_fetch(cli, "ping", node_args(node), answer);
 	const char *name = json_text(before, "node");
+	const char *version = json_text(before, "version");
 	int result = -1;
 
-	if (before != NULL &&
+	if (before != NULL && version_is_too_old(version))
+		answer_set(answer, EXIT_REFUSED, NULL, "the agent of %s has version "
+		    "%s, which " FAILOVERD_VERSION " cannot replace in a running "
+		    "cluster; " VERSION_WAY_ON, name, version);
+	else if (before != NULL &&
 	    cli_call(cli, "agent-restart", node_args(name), "status", answer) ==
 		EXIT_DONE)
 		result = cli->wait ?

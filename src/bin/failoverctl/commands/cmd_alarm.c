@@ -41,9 +41,7 @@ take_answer(const struct cli *cli, const char *node,
 	const json_t *program;
 	size_t i;
 
-	if (answer->exit == EXIT_USAGE_ERROR)
-		problem = "the agent is too old for alarms; upgrade failoverd";
-	else if (answer->exit != EXIT_DONE)
+	if (answer->exit != EXIT_DONE)
 		problem = answer_text(answer);
 	json_array_foreach(programs, i, program) {
 		if (json_flag(program, "ok"))
@@ -128,8 +126,7 @@ cmd_alarm(struct cli *cli)
 		cli_call(cli, "alarm-test", json_pack("{s:s}", "node", name),
 		    "status", &answer);
 		if (answer.exit == ANSWER_INTERRUPTED ||
-		    (only != NULL && answer.exit != EXIT_DONE &&
-			answer.exit != EXIT_USAGE_ERROR))
+		    (only != NULL && answer.exit != EXIT_DONE))
 			break;
 		json_array_append_new(results,
 		    take_answer(cli, name, &answer, &totals));

@@ -86,10 +86,7 @@ take_former(struct cli *cli, unsigned number, json_t *spec)
 	bool found = false;
 	size_t i;
 
-	/*
-	 * A failure is ignored: an older agent refuses the request, and has no
-	 * record of a lost cluster anyway.
-	 */
+	/* Without an answer, the setup is treated as a new one. */
 	answer_clear(&answer);
 	json_array_foreach(repository_list_read(data).repositories, i, one) {
 		found = json_object_get(spec, "place") == NULL ?
@@ -341,20 +338,14 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 	const struct backup_expiry expiry = backup_expiry_read(look);
 	json_t *now = retention_options(spec),
 	       *then = retention_options(before);
-	const bool has_options = json_object_size(now) > 0;
 	const bool same_options = before != NULL && json_equal(now, then);
 	const bool unchanged = same_options &&
 	    json_number_of(spec, "keep_days") ==
 		json_number_of(before, "keep_days");
-	/*
-	 * An agent of an earlier release predicts only the deletions that
-	 * --keep causes, not those caused by pgBackRest's retention options.
-	 */
-	const bool predicted = expiry.retention != NULL;
 
 	json_decref(now);
 	json_decref(then);
-	if (predicted)
+	if (expiry.retention != NULL)
 		cli_note("%s", expiry.retention);
 	print_deletions(&expiry,
 	    before != NULL ? "the next full backup (or an earlier backup)" :
@@ -371,8 +362,6 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 		return "";
 	if (json_array_size(expiry.wal) > 0)
 		return "Old WAL will be deleted. ";
-	if (!predicted && has_options && backup_preview_read(look).backups > 0)
-		return "The retention options may delete old backups. ";
 	return "";
 }
 

@@ -168,21 +168,6 @@ failed:
 	return NULL;
 }
 
-/* Turns "32 MB" into "32768k", which agents of every version read. */
-static const char *
-plain_rate(const char *value, char *out, size_t size)
-{
-	size_t digits = strspn(value, "0123456789");
-	int64_t bytes;
-
-	if (value[digits] == '\0' || (value[digits + 1] == '\0' &&
-	    strchr("kM", value[digits]) != NULL) ||
-	    typed_size(value, 1024, &bytes) != 0)
-		return value;
-	snprintf(out, size, "%lldk", (long long)(bytes / 1024));
-	return out;
-}
-
 /* How the data are to be copied, as clone_options.h has it. */
 static json_t *
 make_copy(const struct cli *cli, char *errmsg)
@@ -192,15 +177,12 @@ make_copy(const struct cli *cli, char *errmsg)
 		{ "--max-rate", "max_rate" },
 		{ "--compress", "compress" }, { "--via", "via" },
 	};
-	char rate[32];
 	json_t *copy = json_object(), *mappings;
 	const char *text;
 	size_t i;
 
 	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		text = cli_value(cli, texts[i].option);
-		if (text != NULL && strcmp(texts[i].key, "max_rate") == 0)
-			text = plain_rate(text, rate, sizeof(rate));
 		if (text != NULL)
 			json_object_set_new(copy, texts[i].key,
 			    json_string(text));
@@ -347,18 +329,6 @@ call(struct cli *cli, const struct target *target, json_t *args,
 	return cli_finish(cli, answer);
 }
 
-/* A coordinator of before would pass over the option. */
-static bool
-is_too_old_to_observe(struct cli *cli)
-{
-	json_t *status = cli_peek(cli, "status");
-	const bool old = json_object_get(status, "nodes") != NULL &&
-	    json_object_get(status, "observed") == NULL;
-
-	json_decref(status);
-	return old;
-}
-
 static int
 ask_for_node(struct cli *cli, bool witness)
 {
@@ -398,10 +368,6 @@ ask_for_node(struct cli *cli, bool witness)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--observe leaves "
 		    "the data untouched, so it cannot be used with --adopt or "
 		    "with options that control the copy of the data directory");
-	if (cli_has(cli, "--observe") && is_too_old_to_observe(cli))
-		return cli_fail(cli, EXIT_REFUSED, "Run failoverctl status "
-		    "--verbose to see each member's version.",
-		    "not every member runs this version of failoverd");
 	conf = make_conf(cli, witness, errmsg);
 	if (conf == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
@@ -468,7 +434,6 @@ add_join_words(const struct cli *cli, bool witness, struct arguments *args,
 	static const char *const passed[] = { "--adopt", "--observe", NO_COPY };
 	json_t *conf, *value;
 	const char *text;
-	char rate[32];
 
 	if (cli_has_any(cli, "-S", "--no-wait", NULL))
 		return fail(errmsg, "\"failoverctl join\" does not accept -S "
@@ -489,8 +454,7 @@ add_join_words(const struct cli *cli, bool witness, struct arguments *args,
 		for (unsigned i = 0; (text = cli_value_at(cli, rule->name, i)) !=
 		    NULL; i++)
 			ARGUMENTS_ADD(args, rule->name, rule->argument == NULL ?
-			    NULL : strcmp(rule->name, "--max-rate") == 0 ?
-			    plain_rate(text, rate, sizeof(rate)) : text);
+			    NULL : text);
 	}
 	return 0;
 }

@@ -230,8 +230,8 @@ add_server(struct cli *cli, const json_t *node, struct haproxy_file *file)
 	facts = answer_data(&answer);
 	if (status != EXIT_DONE)
 		status = cli_fail(cli, EXIT_CANNOT_TELL,
-		    "Every data node must be up and run this version of "
-		    "failoverd. Run failoverctl status --verbose.",
+		    "Every data node must be up. Run failoverctl status "
+		    "--verbose.",
 		    "could not query %s: %s", server->name,
 		    answer_text(&answer));
 	else if (json_text(facts, "trusting_rule")[0] != '\0')

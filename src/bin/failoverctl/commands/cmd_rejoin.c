@@ -80,7 +80,6 @@ cmd_reclone(struct cli *cli)
 	    "you have created on it will be lost. Continue?", node, restores ?
 	    "a restored backup? The old data is removed first, unless it can "
 	    "be set aside." : "a new copy of the primary?");
-	/* An older agent refuses the second name, but would ignore the key. */
 	if (cli_call_confirmed(cli, source == NULL ? "reclone" : "reclone-from",
 	    json_pack("{s:s,s:s*}", "node", node, "source", source),
 	    question, &answer) == EXIT_DONE)

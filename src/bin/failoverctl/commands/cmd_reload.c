@@ -102,7 +102,7 @@ cmd_reload(struct cli *cli)
 		take_answer(cli, json_string_value(name), &answer, nodes);
 		answer_clear(&answer);
 	}
-	/* The warnings come as progress; an older agent has none. */
+	/* The warnings come as progress. */
 	if (failed == 0 && cli_call(cli, "config-differences", NULL, NULL,
 	    &answer) == ANSWER_INTERRUPTED)
 		return cli_finish(cli, &answer);

@@ -77,7 +77,6 @@ explain_forming(const json_t *status, const json_t *forming,
 			    json_text(node, "message"));
 }
 
-/* A released coordinator does not say whether writes are possible. */
 static void
 judge_writes(const json_t *status, struct answer *answer)
 {
@@ -119,7 +118,7 @@ judge_node(enum wait_goal goal, const json_t *status, const char *name,
 
 /*
  * The standbys need a second to notice a new logical slot, so the servers are
- * asked.  A released coordinator does not know this request.
+ * asked.
  */
 static void
 judge_slot_copies(struct cli *cli, struct answer *answer)
@@ -134,7 +133,7 @@ judge_slot_copies(struct cli *cli, struct answer *answer)
 		answer_set(answer, EXIT_DEGRADED, "Run \"failoverctl status\".",
 		    "logical replication slot \"%s\": %s",
 		    json_text(slot, "name"), json_text(slot, "detail"));
-	else if (copies.exit != EXIT_DONE && copies.exit != EXIT_USAGE_ERROR)
+	else if (copies.exit != EXIT_DONE)
 		answer_set(answer, EXIT_CANNOT_TELL, NULL, "%s",
 		    answer_text(&copies));
 	answer_clear(&copies);

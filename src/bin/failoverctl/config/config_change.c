@@ -210,12 +210,6 @@ read_facts(struct config_change *change, struct config_member *member,
 	const char *name = member->name;
 	char *text = NULL;
 
-	if (member->is_older)
-		return config_refuse(change,
-		    "Upgrade failoverd on every node first.",
-		    "%s runs an older failoverd, which cannot share "
-		    "PostgreSQL's configuration between nodes",
-		    name);
 	if (member->is_observed)
 		return config_refuse(change,
 		    "Adopt every node first, with failoverctl adopt.",
@@ -358,12 +352,7 @@ read_cluster(struct config_change *change, struct cli *cli, bool with_rules)
 		.objections = json_object(),
 		.holders = json_object() };
 	if (config_ask(change, NULL, "config-state", NULL) != 0)
-		return change->answer.exit != EXIT_USAGE_ERROR ?
-		    -1 :
-		    config_refuse(change,
-			"Upgrade failoverd on every node first.",
-			"an agent runs an older version of failoverd, which "
-			"cannot manage PostgreSQL's configuration");
+		return -1;
 	if (cli->timeout_ms == 0)
 		cli->timeout_ms = REQUEST_MS;
 	change->state_json = json_incref(answer_data(&change->answer));

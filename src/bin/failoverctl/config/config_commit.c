@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "config_change.h"
-#include "core/released_text.h"
 #include "core/shorten.h"
 #include "lib/json_text.h"
 #include "lib/text_buffer.h"
@@ -60,7 +59,7 @@ store_on(struct config_change *change, const char *node, json_t *id,
 	return 0;
 }
 
-/* An older agent sends only its first objection, as the text of its answer. */
+/* A failure to store the text has no list, and counts as one objection. */
 static void
 take_objections(struct config_change *change, const char *node)
 {
@@ -93,6 +92,9 @@ store_everywhere(struct config_change *change, json_t *id, const char *text)
 		if (store_on(change, node, id, text) == 0)
 			json_object_set(holders, node,
 			    answer_data(&change->answer));
+		else if (json_flag(answer_data(&change->answer),
+			     "mixed_versions"))
+			return -1;
 		else if (change->answer.exit == EXIT_CANNOT_TELL)
 			json_object_del(change->facts, node);
 		else if (json_object_get(change->facts, node) != NULL)
@@ -132,8 +134,6 @@ drop_refused(struct config_change *change)
 	/* The field is not part of the command's output. */
 	if (name[0] != '\0')
 		json_object_del(change->answer.object, "data");
-	else
-		released_refused_setting(answer_text(&change->answer), name);
 	return json_object_del(change->own.set, name) == 0 &&
 	    json_object_size(change->own.set) > 0;
 }

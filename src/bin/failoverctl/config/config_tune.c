@@ -20,8 +20,6 @@ measure_node(struct config_change *change, const char *node, json_t *nodes)
 			    NULL;
 	json_t *facts = text != NULL ? json_loads(text, 0, NULL) : NULL;
 	const char *why = facts == NULL ? "is down or not reachable" :
-	    json_object_get(facts, "memory_mb") == NULL ?
-					  "runs an older failoverd" :
 					  "cannot read /proc/meminfo";
 
 	free(text);
