@@ -116,11 +116,6 @@ WRAP(bool, request_awaits_comparison, struct request *r)
 	return false;
 }
 
-WRAP(bool, request_awaits_level, struct request *r, uint32_t level)
-{
-	return false;
-}
-
 WRAP(void, request_propose, struct request *r, const struct command *command,
     request_fn *then)
 {
