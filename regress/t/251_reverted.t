@@ -63,7 +63,9 @@ is_waiting
 	ok($t->wait_until(sub { $t->explained($nodes[0]->name) =~ $pattern },
 	    60, 'a refusal'), "explain says $pattern") or
 	    diag($t->explained($nodes[0]->name));
-	is($_->answer('SELECT pg_is_in_recovery()'), 't',
+	# A former primary refuses clients until it streams.
+	ok(-e $_->data_dir . '/standby.signal' &&
+	    ($_->psql('SELECT pg_is_in_recovery()') // 't') eq 't',
 	    $_->name . ' is not read-write') for @nodes;
 }
 
