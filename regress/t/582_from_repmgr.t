@@ -23,6 +23,16 @@ my $page = Takeover->new($lan, DIR => Managed::repmgr($lan, @nodes));
 my $writer = HostWriter->start($lan, $n3, @nodes);
 my @before = map { $page->snapshot($_, 1) } @nodes;
 
+# A standby is stopped while it gets data checksums, and cannot take over meanwhile.
+sub await_checksums
+{
+	for my $name (@_) {
+		$lan->await(sub { $n1->postgres_ok('failoverctl events') =~ /$name now has data checksums/ },
+		    120, "checksums on $name");
+	}
+	return $lan->healthy($n1);
+}
+
 like($page->type('Observing'), qr/observed, run by repmgr/, 'whose it is');
 like($page->said('n1', 'failoverctl --yes --no-wait adopt n1'),
     qr/^3: .*repmgrd to stop on n3, n2, n1; .*systemctl kill repmgrd/, 'not beside it');
@@ -37,8 +47,9 @@ $n2->root_ok('systemctl start repmgrd');
 $page->says('n1', qr/n2: repmgrd is running there.*systemctl kill repmgrd/, 'it is named');
 $n2->root_ok('systemctl kill repmgrd; systemctl stop repmgrd');
 
+await_checksums('n2', 'n3');
 $n1->postgres_ok('failoverctl --yes switchover n2');
-$lan->healthy($n1);
+await_checksums('n1');
 like($page->said('n1', 'failoverctl --yes adopt --undo n3'),
     qr/^3: .*n1 as the primary.*switchover n1 first/, 'not with other roles');
 $n1->postgres_ok('failoverctl --yes switchover n1');

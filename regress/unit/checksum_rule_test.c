@@ -5,6 +5,7 @@
 
 #include "cluster.h"
 #include "core/handover.h"
+#include "core/node_commands.h"
 #include "core/shorten.h"
 
 /* A Friday; verify_schedule is on Saturday at 02:00. */
@@ -169,6 +170,7 @@ ends_because(const char *cause)
 static void
 test_job(void)
 {
+	struct database_verdict verdict;
 	struct hindrance hindrance;
 	struct command command;
 	struct order order;
@@ -202,6 +204,11 @@ test_job(void)
 	ok(ends_because("bad"), "a failure ends the job with its cause");
 
 	begin_job();
+	report_of(2)->receiver_streaming = false;
+	say_all();
+	ok(!node_judge_target(&w.input, 2, true, false, &verdict) &&
+		strstr(verdict.text, "gets data checksums (job 1)") != NULL,
+	    "a switchover to that standby is refused with the cause");
 	ok(start_job(JOB_SWITCHOVER, JOB_STEP_PREPARE, 3, false) &&
 		state_running_job(&w.state, JOB_RESTART) == NULL,
 	    "any other job takes its place");

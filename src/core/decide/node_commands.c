@@ -187,6 +187,7 @@ check_target(const struct decide_input *in, uint32_t target, bool at_once,
 {
 	const struct report *there = report_of(in, target);
 	const char *name = state_name(target, in->state);
+	const struct job *restart = state_running_job(in->state, JOB_RESTART);
 	char hint[TEXT_MAX_LEN + 1] = WHY;
 
 	if (decide_majority_is_leaving(in))
@@ -209,6 +210,14 @@ check_target(const struct decide_input *in, uint32_t target, bool at_once,
 	if (damage_is_reported(there))
 		return verdict_refuse(verdict, hint, "%s cannot take over: %s",
 		    name, there->more.health.damage_text);
+	if (!there->receiver_streaming && restart != NULL &&
+	    restart->primary == RESTART_CHECKSUMS &&
+	    restart->member_id == target)
+		return verdict_refuse(verdict,
+		    "Wait for that job, or end it with failoverctl jobs "
+		    "--cancel.",
+		    "%s is stopped while it gets data checksums (job %u)", name,
+		    restart->id);
 	if (!there->receiver_streaming)
 		return verdict_refuse(verdict, hint,
 		    "%s is not streaming from the primary", name);
