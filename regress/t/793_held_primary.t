@@ -64,15 +64,16 @@ sub is_silent_when_replaced
 	return;
 }
 
-# Returns once a commit of that value waits for the standbys.
+# Returns its client once a commit of that value waits for the standbys.
 sub start_commit
 {
 	my ($node, $value) = @_;
+	my $client = $node->background_psql("INSERT INTO t VALUES ($value)");
 
-	$node->psql("INSERT INTO t VALUES ($value)", 0.5);
-	return ok($t->wait_until(sub { $node->psql(q{SELECT 1 FROM pg_stat_activity
+	ok($t->wait_until(sub { $node->psql(q{SELECT 1 FROM pg_stat_activity
 	    WHERE wait_event = 'SyncRep' AND query LIKE 'INSERT%'}, 2) }, 30,
 	    'a commit that waits'), 'a commit waits');
+	return $client;
 }
 
 sub is_gated
@@ -128,12 +129,14 @@ subtest 'a commit waits when the primary is cut off' => sub {
 	my $length = length agent_log($old);
 
 	$old->cut_port('pg_port');
-	start_commit($old, 1);
+	my $client = start_commit($old, 1);
 	$old->cut;
 	ok(wait_commit(@others), 'another node commits');
 	is_gated($old);
 	like(substr(agent_log($old), $length), qr/no process left \(stopped\)/,
 	    'the held server was shut down cleanly');
+	kill KILL => $client;
+	waitpid $client, 0;
 	$old->kill9('host');
 	$old->start;
 	ok(-e $old->state_dir . '/markers/gate', 'the gate outlasts the agent');

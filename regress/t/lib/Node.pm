@@ -124,22 +124,29 @@ sub answer
 	return $self->{cluster}->answer($self->{name}, $sql);
 }
 
+# Returns the pid of a psql that runs these statements in the background.
+sub background_psql
+{
+	my ($self, @sql) = @_;
+	my $cluster = $self->{cluster};
+	my $pid = fork // die "could not fork: $!\n";
+
+	return $pid if $pid != 0;
+	$cluster->forget;
+	open STDOUT, '>', '/dev/null';
+	open STDERR, '>', '/dev/null';
+	exec $cluster->sandbox_argv('psql', $self->{name}, '-XAtq',
+	    map { ('-c', $_) } @sql) or POSIX::_exit(127);
+}
+
 # A client that stays, asleep after SQL: the pids of its psql and its backend.
 sub sleeper
 {
 	my ($self, @sql) = @_;
 	my $cluster = $self->{cluster};
-	my $pid = fork // die "could not fork: $!\n";
+	my $pid = $self->background_psql(@sql, 'SELECT pg_sleep(600)');
 	my $backend;
 
-	if ($pid == 0) {
-		$cluster->forget;
-		open STDOUT, '>', '/dev/null';
-		open STDERR, '>', '/dev/null';
-		exec $cluster->sandbox_argv('psql', $self->{name}, '-XAtq',
-		    map { ('-c', $_) } @sql, 'SELECT pg_sleep(600)') or
-		    POSIX::_exit(127);
-	}
 	$cluster->wait_until(sub { $backend = $self->psql(q{SELECT pid
 	    FROM pg_stat_activity WHERE query LIKE '%pg_sleep(600)'
 	    AND pid <> pg_backend_pid()}) }, 30, 'a client that sleeps') or
