@@ -71,6 +71,8 @@ struct files {
 	/* pg_hba.conf and the marker are up to date */
 	bool hba_stands;
 	bool gated;
+	/* Its WAL conflicts, so the gate lets the superuser save the rows. */
+	bool rescues;
 	uint64_t hba_hash;
 	struct hba_addresses addresses;
 };

@@ -322,16 +322,22 @@ unsigned long postgres_slot_keep_mb(const struct postgres *pg);
 int	postgres_write_owned(const struct postgres *pg,
 	    const struct postgres_owned *owned, char *errmsg);	/* [worker] */
 
+enum hba_gate {
+	HBA_GATE_OPEN,
+	HBA_GATE_CLOSED,
+	HBA_GATE_RESCUE		/* closed to all but the local superuser */
+};
+
 /*
  * STATE_DIR/pg_hba.conf: our block (the agent's user on the local socket;
  * REPLICATION_ROLE from each address with scram-sha-256 and from nowhere
  * else), then the user's lines as they were found to be right last, unless
- * gate is set: the restart gate lets nobody in but ourselves.  addresses are
+ * gate is closed: the restart gate lets nobody in but ourselves.  addresses are
  * host names or numbers without port; a name costs PostgreSQL a look-up both
  * ways at every connection, so pass its numbers too.  [worker]
  */
 int	postgres_write_hba(const struct postgres *pg,
-	    const char *const *addresses, unsigned address_count, bool gate,
+	    const char *const *addresses, unsigned address_count, enum hba_gate gate,
 	    char *errmsg);
 /*
  * Writes it with what the user's file says now, for PROBE_SQL_HBA_ERRORS to

@@ -176,6 +176,7 @@ model_write_files(struct node *node, const struct files *files)
 	model_archive_files(node, files);
 	if (!files->hba_stands) {
 		node->gate_marker = files->gated;
+		node->hba_rescues = files->rescues;
 		node->hba_without_members = files->addresses.count == 0;
 	}
 }

@@ -1103,6 +1103,8 @@ static const struct {
 	{ "gate-stays", "... also when it was then shut down", "gate_test" },
 	{ "gate-went-back", "... or was reverted to a snapshot",
 	    "reverted_standby_is_closed" },
+	{ "conflict-rescued", "the rows of a conflicting node can be saved",
+	    "primary_replaced" },
 	{ "gate-shared", "... or the next primary has it all", "gate_test" },
 	{ "gate-beyond", "... by what is in the files", "shown_by_a_return" },
 	{ "gate-streams", "... of a standby, until it streams",

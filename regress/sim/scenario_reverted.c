@@ -67,7 +67,8 @@ subject_is_kept(void)
 	return subject->agent_up &&
 	    wal_check_has_conflict(&subject->agent->server) &&
 	    subject->pg.run == PG_RECOVERY && subject->pg.consistent &&
-	    pg_upstream(&subject->pgdisk) == 0;
+	    pg_upstream(&subject->pgdisk) == 0 &&
+	    (!subject->pg.gated || subject->hba_rescues);
 }
 
 /*

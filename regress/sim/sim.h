@@ -493,6 +493,7 @@ struct node {
 				 * in place */
 	bool gate_marker;
 	bool hba_without_members;
+	bool hba_rescues;	/* the gate admits the local superuser */
 	uint32_t cloned;		/* incarnation in the latter */
 	bool installed;			/* there is an agent to start */
 	uint32_t level;			/* that the program understands */

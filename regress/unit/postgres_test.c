@@ -831,6 +831,12 @@ test_hba_kept(void)
 	    "then the user's file is not needed");
 	ok(strstr(get("state/pg_hba.conf"), "nonsense") != NULL,
 	    "the next one has it");
+
+	postgres_write_hba(&pg, addresses, 2, HBA_GATE_RESCUE, errmsg);
+	text = strstr(get("state/pg_hba.conf"), "may save the rows");
+	ok(text != NULL && strstr(text, pg.superuser) != NULL &&
+	    strstr(text, "all  reject") != NULL && strstr(text, "md5") == NULL,
+	    "a rescue admits the local superuser, and has none of the user's rules");
 }
 
 static void

@@ -46,6 +46,7 @@ struct in_force {
 	bool fed;			/* restore_command has been set */
 	bool started_alone;		/* no upstream since its start */
 	bool gated;			/* pg_hba.conf omits the user's rules */
+	bool rescues;			/* but then admits the local superuser */
 	uint64_t password;		/* hash of the passfile's password */
 	bool new_timeline;		/* configured for a timeline switch */
 };

@@ -134,6 +134,8 @@ plan_make(struct execute *ex, struct step_facts *f)
 	part->had_conflict = true;
 	/* An earlier run of the agent may have given it an upstream. */
 	f->upstream_other = f->upstream_other || !ex->in_force.sync.known;
+	/* A restart also lets the superuser through the restart gate. */
+	f->upstream_other |= ex->in_force.gated && !ex->in_force.rescues;
 }
 
 lsn_t

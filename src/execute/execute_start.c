@@ -7,11 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/mutant.h"
 #include "core/offered_tls.h"
 #include "core/texts.h"
 #include "execute/logical_watch.h"
 #include "execute/member_address.h"
 #include "execute/server_certificate.h"
+#include "execute/wal_check.h"
 #include "execute_archive.h"
 #include "lib/log.h"
 #include "start_internal.h"
@@ -147,9 +149,12 @@ start_fill(struct work *work, struct files *files, uint32_t upstream_id,
 	start_fill_addresses(ex, &files->addresses);
 	files->hba_hash = start_hba_hash(ex);
 	files->gated = gate_is_closed(ex);
+	files->rescues = wal_check_has_conflict(ex->server) &&
+	    !RULE_OFF("conflict-rescued");
 	files->reloads_asked = ex->start->reloads_asked;
 	files->hba_stands = ex->server->guarded && ex->in_force.gated ==
-	    files->gated && ex->in_force.hba_hash == files->hba_hash;
+	    files->gated && ex->in_force.rescues == files->rescues &&
+	    ex->in_force.hba_hash == files->hba_hash;
 	server_certificate_order(ex->server, &files->certificate);
 	archive_fill(ex, files, upstream_id);
 }
@@ -176,6 +181,7 @@ now_in_force(struct execute *ex, const struct files *files)
 	in_force->fed = in_force->fed || files->restore_command[0] != '\0';
 	in_force->started_alone &= files->upstream_id == 0 && !in_force->fed;
 	in_force->gated = files->gated;
+	in_force->rescues = files->rescues;
 	in_force->password = files->password_mark;
 	in_force->new_timeline = files->new_timeline;
 	/*

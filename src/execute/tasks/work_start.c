@@ -120,7 +120,11 @@ work_write_files(const struct postgres *pg, const struct files *files,
 		errmsg) != 0)
 		return -1;
 	return postgres_write_hba(pg, addresses,
-	    list_addresses(&files->addresses, addresses), files->gated, errmsg);
+	    list_addresses(&files->addresses, addresses),
+	    !files->gated      ? HBA_GATE_OPEN :
+		files->rescues ? HBA_GATE_RESCUE :
+				 HBA_GATE_CLOSED,
+	    errmsg);
 }
 
 /*
@@ -268,7 +272,7 @@ work_hba(const struct postgres *pg, const struct hba_work *hba, char *errmsg)
 		    postgres_keep_hba(pg, errmsg);
 	default:
 		/* A file that is newer than the last reload is a finding. */
-		result = postgres_write_hba(pg, addresses, count, false,
+		result = postgres_write_hba(pg, addresses, count, HBA_GATE_OPEN,
 		    errmsg);
 		return result != 0 ? result : postgres_reload(pg, errmsg);
 	}

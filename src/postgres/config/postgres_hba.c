@@ -260,14 +260,19 @@ write_with(const struct postgres *pg, const char *const *addresses,
 
 int
 postgres_write_hba(const struct postgres *pg, const char *const *addresses,
-    unsigned address_count, bool gate, char *errmsg)
+    unsigned address_count, enum hba_gate gate, char *errmsg)
 {
 	char path[BESIDE_MAX], *user = NULL;
 	unsigned first_line;
 	int result = 0;
 
-	if (!gate)
+	if (gate == HBA_GATE_OPEN)
 		result = file_load(beside(pg, "kept", path), &user, errmsg);
+	else if (gate == HBA_GATE_RESCUE && asprintf(&user,
+	    "# Closed, except to the local superuser, who may save the rows.\n"
+	    "local   all  \"%s\"  %s\n" HBA_CLOSED, pg->superuser,
+	    superuser_method(pg)) < 0)
+		return fail(errmsg, "out of memory");
 	/* What PostgreSQL was started with until now is right. */
 	if (result == 1) {
 		result = postgres_access_read(pg->user_hba_file, pg->major,
