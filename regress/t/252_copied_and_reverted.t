@@ -95,16 +95,21 @@ subtest 'only the state is reverted, on all nodes' => sub {
 	$_->snapshot('state') for $t->nodes;
 	is(($t->ctl('switchover', 'n3', '--yes'))[0], 0, 'n3 takes over');
 	$n3->answer('INSERT INTO t VALUES (3)');
-	my $all_have_row = sub {
-		return !grep { !$_->answer('SELECT i FROM t WHERE i = 3') } $t->nodes;
+	my $lsn = $n3->answer('SELECT pg_current_wal_flush_lsn()');
+	my $have_row = sub {
+		return !grep { !$_->answer('SELECT i FROM t WHERE i = 3') } $n1, $n2;
 	};
-	ok($t->wait_until($all_have_row, 60, 'the row'), 'a row is replicated');
+	ok($t->wait_until($have_row, 60, 'the row'), 'a row is replicated');
 	power_off;
 	$_->revert for $t->nodes;
 	$_->boot for $t->nodes;
 	ok(wait_warning(qr/timeline that the agents do not know/),
 	    'status names the cause');
-	ok($t->wait_until($all_have_row, 60, 'the row'), 'every node keeps the row');
+	ok($t->wait_until($have_row, 60, 'the row'), 'the standbys keep the row');
+	ok($t->wait_status(sub {
+		my $replayed = $n3->status($_[0])->{replay_lsn} // '0/0';
+		return $n1->answer("SELECT '$replayed'::pg_lsn >= '$lsn'") eq 't';
+	}, 60, 'the WAL of n3'), '... and so does the last primary, behind its gate');
 };
 
 done_testing;
