@@ -99,7 +99,7 @@ install -D -m 644 contrib/rpm/protected.conf \
 
 # A running agent starts the installed programs, so it must be one that they serve.
 %pre
-case $(%{_sbindir}/failoverd --version 2>/dev/null) in
+case $(PATH=/usr/local/sbin:$PATH failoverd --version 2>/dev/null) in
 "failoverd 0."[123].*)
     if systemctl -q is-active failoverd.service 'failoverd@*.service' 2>/dev/null; then
         echo "failoverd: this version cannot replace the running agent;" \
