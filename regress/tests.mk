@@ -250,7 +250,7 @@ obj/mutants/saving_test: obj/mutants/regress/unit/saving_test.o \
 	$(link) $(ALL_LIBS)
 obj/mutants/clone_options_test: \
 		obj/mutants/regress/unit/clone_options_test.o \
-		obj/mutants/src/execute/clone_options.o $(ARCHIVES)
+		obj/mutants/src/clone/clone_options.o $(ARCHIVES)
 	$(call say,LD)
 	$(link) $(ALL_LIBS)
 obj/mutants/losses_test: obj/mutants/regress/unit/losses_test.o \
@@ -290,7 +290,7 @@ obj/mutants/%_test: obj/mutants/regress/unit/%_test.o $(MUTANT_CORE) \
 # model_control.c, model_shutdown.c and guard.c in regress/sim replace these functions.
 SIM_WRAPPED	= clock_wall_us pending_ask raftio_force request_awaits_losses \
 		  request_names_differences upgrade_awaits_trial \
-		  pooler_let_go request_awaits_warm_cache services_end \
+		  request_awaits_warm_cache services_end \
 		  decide_awaits_silence
 obj/regress/sim/sim obj/regress/sim/pairs obj/mutants/sim: \
     LDFLAGS += $(SIM_WRAPPED:%=-Wl,--wrap=%)

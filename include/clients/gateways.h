@@ -33,7 +33,7 @@ struct gateways *gateways_new(const struct control_parts *parts,
     gateway_offer_fn *is_unreadable);
 void gateways_listen(struct gateways *gateways, struct peers *port);
 void gateways_turn(struct gateways *gateways);
-/* Adds the pooling gateways to what pooler_fill_report() has filled in. */
+/* Reports whether gateways pool, and for which step of a job they are paused. */
 void gateways_fill_report(const struct gateways *gateways,
     struct report *report);
 /* Returns true while gateways are calling again after a change of the secrets. */

@@ -6,6 +6,7 @@
 #ifndef FAILOVERD_ABSENCE_H
 #define FAILOVERD_ABSENCE_H
 
+#include "core/command.h"
 #include "core/last_service.h"
 #include "core/view.h"
 
@@ -18,12 +19,12 @@ struct node_absences {
 };
 
 /*
- * Finds a node that has become unreachable or reachable again, and writes the
- * text of its event.  An event that an earlier coordinator has recorded is not
- * repeated.  Returns false if there is nothing to record.
+ * Finds a node that has become unreachable or reachable again, and completes the
+ * command, which has its time.  A row of SECTION_ABSENCES keeps the next coordinator
+ * from repeating the event.  Returns false if there is nothing to record.
  */
 bool absence_next_event(struct node_absences *known, const struct state *state,
-    const struct view *view, monotime_t now, char text[TEXT_MAX_LEN + 1]);
+    const struct view *view, monotime_t now, struct command *command);
 
 /* ---- the majority, as each agent sees it ---- */
 

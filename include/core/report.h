@@ -668,8 +668,7 @@ struct report_more {
 	uint8_t copy;		/* enum copy_state; but for COPY_BROKEN: */
 	struct position copy_end;	/* it has all up to there, 0 = not
 				 * known */
-	char waits_for[TEXT_MAX_LEN + 1];	/* the transaction that keeps its
-				 * poolers from being paused; or "" */
+	char waits_for[TEXT_MAX_LEN + 1];	/* unused; the format has it */
 	struct report_archive archive;
 	struct report_manager manager;
 	/* FRAME_PARTS carries these. */

@@ -70,7 +70,7 @@ enum setting_switch {
 	    AUTO(sync_standbys_is_given, COUNT(1, 1, SYNC_MAX)),               \
 	    "number of standbys that must acknowledge a commit, or auto")      \
 	X(NUMBER, pause_wait_ms, "pause_wait", 1, MS(5000, 0, 600000),         \
-	    "how long a switchover waits for poolers to be paused")            \
+	    "how long a switchover waits for pooling gateways to be paused")            \
 	X(NUMBER, on_crash, "on_crash", 1,                                     \
 	    WORDS(0, "auto", "restart", "failover"),                           \
 	    "auto, restart or failover: action on a crash of the primary")     \

@@ -92,6 +92,7 @@ struct job {
 	uint64_t epoch; /* epoch in which the job started */
 	bool accept_data_loss;
 	bool witness;	     /* clone: the new node is a witness */
+	bool observes;	     /* clone: only the decoder sets it, from args */
 	uint64_t step_index; /* log index of the job's last step */
 	int64_t at_us;	     /* scheduled start, unix time; 0 = at once */
 	uint8_t primary;     /* restart: enum restart_primary */

@@ -44,8 +44,8 @@ struct secret {
 };
 
 /*
- * An invitation lets a host join once, if the host presents the key derived
- * from the token's secret.
+ * An invitation lets a host join once, if the host has the token whose
+ * hash this is; see token.h.
  */
 struct invitation {
 	/* name of the invited node; "" = unused entry */

@@ -33,6 +33,7 @@ enum section_tag {
 	SECTION_CLONE_SOURCES,	/* see clone_options.h */
 	SECTION_OFFERED_TLS,	/* see offered_tls.h */
 	SECTION_DOUBTS,		/* see doubt.h */
+	SECTION_ABSENCES,	/* see absence.h */
 	SECTION_COUNT
 };
 

@@ -99,9 +99,7 @@ enum finding_judge {
 	X(SERVICE, "service", NODE, DEGRADED, "", \
 	    "another service starts PostgreSQL at boot") \
 	X(PGBOUNCER, "pgbouncer", NODE, DEGRADED, "", \
-	    "PgBouncer does not answer, or does not point at the primary") \
-	X(PGBOUNCER_TIMEOUTS, "pgbouncer_timeouts", NODE, WARNING, "", \
-	    "PgBouncer would notice a lost host late") \
+	    "failoverd.conf names a PgBouncer, which the agent no longer manages") \
 	X(GATEWAYS, "gateways", NODE, DEGRADED, "", \
 	    "a gateway cannot use a node, or its proxy does not work; the " \
 	    "check fails if its clients cannot reach the primary") \

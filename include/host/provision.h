@@ -17,7 +17,7 @@
  *    "job":"12", "host":"n2.example.org", "port":22, "user":"postgres",
  *    "ssh_key":"STATE_DIR/secrets/ssh_key",
  *    "known_hosts":["file",...],	files that need not exist
- *    "accept_host_key":"SHA256:..."|null, "known_host_line":"..."|null,
+ *    "accept_host_key":"SHA256:...", "copy":{see clone_job.h},
  *    "ca":"PEM of ca.crt",
  *    "conf":{"cluster":"sales","node":"n2","listen":...,"peers":[...],
  *            "postgresql.data_dir":..., any key of failoverd.conf by path},
@@ -32,15 +32,15 @@
  *
  * Worker to agent:
  *   {"type":"progress","text":...}
- *   {"type":"host_key","line":"known_hosts line","fingerprint":"SHA256:.."}
  *   {"type":"finding","level":"pass|warn|fail","text":...,"hint":...,
  *    "not_kept":true for a lost setting of another manager}
  *   {"type":"sign","node":"n2","csr":"PEM","advertise":"host:port",
- *    "pg_advertise":"host:port","data_dir":...,"known_host_line":...}
+ *    "pg_advertise":"host:port","data_dir":...}
  *	see admission.h; the agent answers on stdin
  *	{"type":"certificate","cert":"PEM"} or {"type":"refused","text":...}
  *   {"type":"done","text":...}				exit 0
- *   {"type":"error","text":...,"hint":...,"changed":bool}	exit 1; changed
+ *   {"type":"error","text":...,"hint":...,"changed":bool,
+ *    "refused_key":{see clone_job.h}}			exit 1; changed
  *	is false when the host is as it was before; else "undo" is to follow.
  * With "tunnel":{"port":N,"host":H,"host_port":P} the worker does not end:
  * it says {"type":"tunnel"} and carries connections from port N of 127.0.0.1

@@ -53,6 +53,7 @@ struct control_parts {
 	struct server *server;
 	struct coordinator *coordinator;
 	struct membership *membership;
+	struct clones *clones;
 	struct forming *forming;
 	struct checker *checker;
 	struct virtual_ip *virtual_ip;

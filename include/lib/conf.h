@@ -17,9 +17,11 @@
 #define CONF_PEERS_MAX	16
 #define CONF_LIST_MAX	16384
 #define CONF_CLUSTERS_MAX 200
-#define CONF_ADMIN_MAX	8192
-#define CONF_POOLERS_MAX 64
-#define CONF_POOL_NAME_MAX 63	/* PgBouncer takes no longer one */
+
+#define CONF_PGBOUNCER_GONE "pgbouncer_admin is set, but the agent no longer " \
+	"points a PgBouncer to the primary"
+#define CONF_PGBOUNCER_HINT "Move its clients to a pooling gateway (see " \
+	"failover-gateway(8)), and remove the keys pgbouncer_* from failoverd.conf."
 
 struct conf {
 	char file[CONF_PATH_MAX];	/* where it was read from */
@@ -64,9 +66,7 @@ struct conf {
 	char known_hosts[CONF_PATH_MAX];
 	char authorized_keys[CONF_PATH_MAX];	/* "" = in ~/.ssh */
 	char hooks[CONF_PATH_MAX];	/* "" = none are run */
-	char pgbouncer_admin[CONF_ADMIN_MAX];	/* conninfos, ";" between them */
-	char pgbouncer_databases[CONF_LIST_MAX];	/* "a, b pool_size=20" */
-	char pgbouncer_ini[CONF_PATH_MAX];
+	bool names_pgbouncer;		/* see CONF_PGBOUNCER_GONE */
 
 	bool uses_environment;		/* a variable has set a key */
 	unsigned chosen;		/* which keys node_defaults.h has set */

@@ -48,7 +48,6 @@
 	X("look", "probes of the local PostgreSQL")			\
 	X("pages", "reads of all pages, and the corrupt ones")		\
 	X("peer", "connections: certificates, refusals")		\
-	X("pooler", "pausing and redirecting PgBouncer")		\
 	X("promote", "promotion of this node to primary")		\
 	X("raft", "elections and the replicated log")			\
 	X("rejoin", "reattaching, rewinding or recloning a node")	\

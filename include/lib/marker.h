@@ -29,7 +29,6 @@
 #define MARKER_DISKS	   "tablespace-disks" /* see tablespace_disks.h */
 #define MARKER_HOST_FILES  "host-files"	      /* see work_host_files.c */
 #define MARKER_PAGES	   "pages"	      /* see page_record.h */
-#define MARKER_POOLERS	   "poolers-paused"   /* see pooler_work.c */
 #define MARKER_PROVISION   "provision"	      /* the files that a job created */
 #define MARKER_TABLESPACES "tablespaces"      /* see tablespaces.h */
 #define MARKER_UPGRADE	   "upgrade"	      /* see upgrade_marker.h */

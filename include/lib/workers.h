@@ -47,7 +47,7 @@
 	X(WORKERS_SLOTS,	2,	"logical replication slots")	\
 	/* The rounds of forming.h. */					\
 	X(WORKERS_PEERS,	16,	"the cluster to form")		\
-	/* This pool of threads calls PostgreSQL and PgBouncer. */	\
+	/* This pool of threads calls PostgreSQL. */	\
 	X(WORKERS_NETWORK,	8,	"the network")
 /* clang-format on */
 

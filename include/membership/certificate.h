@@ -9,12 +9,9 @@
 #include "consensus/node_asker.h"
 #include "net/tls.h"
 
-struct guest_links;
-
 struct certificate {
 	struct local *local;
 	const struct coordinator *coordinator;
-	struct guest_links *guests;		/* come in by the same context */
 	const struct node_asker *asker;
 	struct ssl_ctx_st *ssl;		/* NULL before certificate_open() */
 	int64_t begins_s, ends_s;	/* unix time */

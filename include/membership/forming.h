@@ -24,8 +24,10 @@ struct peers;
  */
 struct forming *forming_new(const struct control_parts *parts,
     const char *failoverctl, char *errmsg);
-/* From now on, the agent answers its peers and asks them. */
-void forming_start(struct forming *f, struct peers *peers);
+/* From now on, the agent answers callers with the join secret or a token. */
+void forming_listen(struct forming *f, struct peers *peers);
+/* Reads the join secret, and begins to ask the peers. */
+void forming_start(struct forming *f);
 
 /*
  * Returns why applications are not admitted yet, or NULL if they are.  f may be

@@ -1,8 +1,10 @@
 /*
- * joining.h - both agents' parts in joining a cluster with the join secret.
+ * joining.h - both agents' parts in joining a cluster with the join secret or
+ * a token.
  *
  * failover-provision asks a member, which passes the question on to the
- * coordinator as the request "admit".  The rules are in admit_rule.h.
+ * coordinator as the request "admit" or "join".  The rules of the first are in
+ * admit_rule.h.
  */
 #ifndef FAILOVERD_JOINING_H
 #define FAILOVERD_JOINING_H
@@ -25,6 +27,7 @@ struct joining {
 	monotime_t compare_at;
 	/* why the cluster does not accept this member's secret, or "" */
 	char problem[ERRMSG_MAX];
+	char token_key[2 * KEY_HASH_LEN + 1];
 };
 
 /*
@@ -32,9 +35,11 @@ struct joining {
  * compares the two.
  */
 void joining_beat(struct joining *joining);
-/* Answers a caller that has proved the secret, with peers_answer(). */
-void joining_answer(struct joining *joining, uint64_t id, const char *secret,
-    const json_t *question);
+/* Gives a caller the coordinator's answer to cmd, with peers_answer(). */
+void joining_relay(struct joining *joining, uint64_t id, const char *cmd,
+    json_t *question);
+/* Returns what the holder of that invitation proves (see token.h), or NULL. */
+const char *joining_token_key(struct joining *joining, unsigned choice);
 /* Returns a new string by which the replicated state knows the secret. */
 json_t *joining_hash(const char *secret);
 

@@ -21,10 +21,6 @@
  */
 struct links_callbacks {
 	void (*down)(void *arg, const char *node);
-	/* The next two callbacks are for hosts that join with a token. */
-	bool (*accepts_guest)(void *arg, const struct peer_hello *hello,
-	    char *errmsg);
-	void (*guest_up)(void *arg, const struct peer_hello *hello);
 };
 
 /* The caller sets the first four members and zeroes the rest. */
@@ -32,7 +28,7 @@ struct links {
 	struct local *local;
 	void (*frame)(void *arg, const char *node, uint8_t type,
 	    const uint8_t *data, size_t len);
-	/* NULL if hosts cannot join with a token */
+	/* NULL in the simulator */
 	const struct links_callbacks *callbacks;
 	void *arg;
 

@@ -8,9 +8,7 @@
 #include "membership/address.h"
 #include "membership/bootstrap.h"
 #include "membership/certificate.h"
-#include "membership/clone_worker.h"
 #include "membership/former_manager.h"
-#include "membership/guests.h"
 #include "membership/joining.h"
 #include "membership/origins.h"
 #include "membership/secrets.h"
@@ -18,13 +16,11 @@
 struct membership {
 	struct node_asker asker;
 	char provision_program[CONF_PATH_MAX];
-	struct guest_links guests;
 	struct joining joining;
 	struct certificate certificate;
 	struct held_secrets secrets;
 	struct own_address address;
 	struct origins origins;
-	struct clones clones;
 	struct bootstrap bootstrap;
 	struct former_manager former;
 };
@@ -37,7 +33,7 @@ void membership_init(struct membership *membership, struct server *server,
     const struct coordinator *coordinator);
 /*
  * Called on every heartbeat.  Does the periodic work for the certificate, the
- * invitations, the addresses and other managers.
+ * addresses and other managers.
  */
 void membership_beat(struct membership *membership);
 

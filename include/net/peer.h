@@ -45,7 +45,6 @@ struct peer_hello {
 	 */
 	bool expired;
 	uint8_t key_hash[KEY_HASH_LEN];	/* not sent either: of its key */
-	bool guest;			/* nor this: it comes with a token */
 	/* Nor these: whether we made the connection, and the peer's address. */
 	bool dialled;
 	char host[PEER_HOST_SIZE];

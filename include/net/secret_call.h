@@ -19,14 +19,15 @@
 #define SECRET_MESSAGE_MAX   65536 /* bytes of a question or an answer */
 #define SECRET_ANSWER_MAX_MS 60000
 #define SECRET_SILENCE_MS    10000 /* ends a lasting call */
-#define SECRET_CHOICES	     3
+#define SECRET_CHOICES	     4
 #define PROOF_LEN	     33 /* the purpose, and an HMAC-SHA-256 */
 
 /* These numbers are sent, and never change. */
 enum secret_purpose {
 	SECRET_FOR_JOINING = 1,
 	SECRET_FOR_GATEWAY = 2,
-	SECRET_FOR_POOL = 3
+	SECRET_FOR_POOL = 3,
+	SECRET_FOR_TOKEN = 4
 };
 
 enum secret_failure {

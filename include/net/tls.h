@@ -89,28 +89,6 @@ int	tls_judge_certificate(const char *ca_file, const char *node,
 bool	tls_peer_expired(const struct ssl_st *ssl);
 
 /*
- * Guests come with a token (token.h) and a key made from its secret.  Only
- * these keys are let in without a certificate of the CA, and whoever lets a
- * peer in asks here whether it is one.
- */
-#define GUESTS_MAX	4
-void	tls_set_guests(struct ssl_ctx_st *ctx,
-	    const uint8_t (*keys)[KEY_HASH_LEN], unsigned count);
-bool	tls_peer_is_guest(const struct ssl_st *ssl);
-/* The hash of the key that a guest of that name will show. */
-int	tls_guest_hash(const char *secret, const char *node,
-	    uint8_t key_hash[KEY_HASH_LEN], char *errmsg);
-/*
- * The guest's own context.  It believes whoever answers, so nothing may be
- * taken for true before tls_check_server(): the certificate is of a CA of
- * that PEM text, and that CA's key has that hash.
- */
-struct ssl_ctx_st *tls_guest_context(const char *secret, const char *node,
-	    char *errmsg);
-int	tls_check_server(const struct ssl_st *ssl, const char *ca_text,
-	    const uint8_t ca_hash[KEY_HASH_LEN], char *errmsg);
-
-/*
  * The context of an agent that belongs to no cluster yet.  Its certificate is
  * self-signed, and it admits only callers with a secret; see secret_call.h.
  */
@@ -135,8 +113,6 @@ bool	tls_shake_hands(struct ssl_st *ssl, int (*side)(struct ssl_st *));
  * error queue.
  */
 void	tls_explain(const struct ssl_st *ssl, char *errmsg);
-/* Before that: did the other side end it because of our certificate? */
-bool	tls_certificate_was_refused(void);
 
 /* After the handshake: who is it?  0, or -1 when it has no single name. */
 int	tls_peer_identity(struct ssl_st *ssl, char name[NAME_MAX_LEN + 1],

@@ -604,8 +604,8 @@ write_hostkey(void)
 static void
 write_token(void)
 {
-	static const uint8_t bytes[] = "\1" "\0\5sales" "\0\2n4" "\0"
-	    "\0\0\0\0\x65\x53\xf1\x00" "0123456789abcdef0123456789abcdef"
+	static const uint8_t bytes[] = "\2" "\0\5sales" "\0\2n4" "\0"
+	    "\0\0\0\0\x65\x53\xf1\x00"
 	    "\0\4abcd" "\1" "\0\x0b" "10.0.0.1:74";
 	static const char *const texts[] = {
 		"failoverd-AQAFc2FsZXM\n", "failoverd-",

@@ -39,7 +39,6 @@ exits(struct sim_event *event)
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 __typeof__(services_end) __wrap_services_end;
-__typeof__(pooler_let_go) __wrap_pooler_let_go;
 
 void
 __wrap_services_end(struct services *own, int exit_status)
@@ -53,11 +52,4 @@ __wrap_services_end(struct services *own, int exit_status)
 	sim_plan(0, exits, node, LAYER_HOST);
 }
 
-/* The model has no poolers. */
-bool
-__wrap_pooler_let_go(struct pooler *pooler)
-{
-	(void)pooler;
-	return true;
-}
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

@@ -279,7 +279,7 @@ sub job {
 	return { op => 'provision', job => '12', host => '127.0.0.1',
 	    port => $host->{port}, user => $user, ssh_key => "$dir/key",
 	    known_hosts => ["$dir/no_such_file", $host->{known}],
-	    accept_host_key => undef, known_host_line => undef,
+	    accept_host_key => undef,
 	    ca => slurp("$dir/ca/ca.crt"), conf => \%conf, facts => \%facts,
 	    %change };
 }
@@ -458,10 +458,11 @@ my @check = (op => 'check');
 $host->{before} = tree_of($host);
 
 refused($host, work(job($host)), in_order('unknown host "127.0.0.1"',
-    'ssh-ed25519', $ed25519, 'failoverctl clone-standby ',
-    "127.0.0.1:$host->{port} --name n2 ",
+    'ssh-ed25519', $ed25519, 
     "--accept-host-key $ed25519"), qr/ssh-keygen -lf .*ssh-keyscan/,
     'unknown host');
+is_deeply(last_of(work(job($host)), 'error')->{refused_key},
+    { key_type => 'ssh-ed25519', fingerprint => $ed25519 }, '... whose key is a field');
 refused($host, work(job($host, @check, accept_host_key =>
     'SHA256:' . 'A' x 43)), in_order($ed25519, 'not match the accepted',
     'SHA256:AAAA'),
@@ -469,20 +470,12 @@ refused($host, work(job($host, @check, accept_host_key =>
 {
 	my $result = work(job($host, @check, accept_host_key => $ed25519));
 	done_ok($result, 'the accepted fingerprint');
-	my $key = last_of($result, 'host_key');
-	is($key->{fingerprint}, $ed25519, 'host_key: fingerprint');
-	is($key->{line}, name_of($host) . ' ' . public("$dir/host_ed25519"),
-	    'host_key: known_hosts line');
-	done_ok(work(job($host, @check, known_host_line => $key->{line})),
-	    'the line of the job makes it known');
 	is_deeply(tree_of($host), $host->{before},
 	    'check: nothing changed on the host');
 }
 {
 	my $result = work(job($host, @check, accept_host_key => $ecdsa));
 	done_ok($result, 'the accepted fingerprint is of the ECDSA key');
-	is(last_of($result, 'host_key')->{fingerprint}, $ecdsa,
-	    'and that key was asked for');
 }
 know($host, 'nonsense', name_of($host) . ' ssh-ed25519 AAA!',
     name_of($host) . ' ' . public("$dir/host_ed25519"));
@@ -491,8 +484,6 @@ know($host, name_of($host) . ' ' . public("$dir/host_ecdsa"));
 {
 	my $result = work(job($host, @check));
 	done_ok($result, 'known_hosts holds only the ECDSA key');
-	is(last_of($result, 'host_key')->{fingerprint}, $ecdsa,
-	    'so it was asked for');
 }
 know($host, name_of($host) . ' ' . public("$dir/host_ed25519"));
 quietly("ssh-keygen -q -H -f $host->{known} >/dev/null 2>&1");
@@ -871,10 +862,8 @@ my ($first_csr, $pid);
 	done_ok($result, 'provision');
 	my $sign = last_of($result, 'sign');
 	$first_csr = $sign->{csr};
-	is_deeply([@$sign{qw(node advertise pg_advertise data_dir
-	    known_host_line)}], ['n2', "127.0.0.1:$host->{agent_port}",
-	    "127.0.0.1:$host->{pg_port}", "$host->{root}/pg/main",
-	    name_of($host) . ' ' . public("$dir/host_ed25519")],
+	is_deeply([@$sign{qw(node advertise pg_advertise data_dir)}], ['n2', "127.0.0.1:$host->{agent_port}",
+	    "127.0.0.1:$host->{pg_port}", "$host->{root}/pg/main"],
 	    'sign: what the agent needs to commit');
 	unlike($result->{raw}, qr/PRIVATE KEY/, 'no key in what was said');
 	my ($said) = grep { defined } map { ($_->{text} // '') =~

@@ -75,14 +75,6 @@ subtest 'every secret' => sub {
 	    'POSTGRES_PASSWORD_FILE', 'FAILOVERD_POSTGRESQL_PASSFILE',
 	    map { "FAILOVERD_${_}_FILE" }
 	    qw(GATEWAY_SECRET POOL_SECRET BACKUP_CREDENTIALS BACKUP_KEY);
-	for my $word (qw(passfile password)) {
-		put($copy, $agent, '644', $conf .
-		    qq{pgbouncer_admin = "host=$dir $word=/x";\n} .
-		    qq{pgbouncer_databases = "app";\npgbouncer_ini = "$dir/i";\n});
-		is(warnings_with() =~ /failoverd\.conf/ ? 'password' : 'passfile',
-		    $word, "failoverd.conf with a $word");
-	}
-	put($copy, $agent, '644', $conf);
 };
 
 subtest 'containers and systemd' => sub {

@@ -63,9 +63,8 @@ sub nothing_leaks
 # --- The files of the hosts ---------------------------------------------------
 
 for my $node ($n1, $n2) {
-	append($node->conf, qq{# It was Hush1.\npgbouncer_databases = "shop password=Hush2";\n}
-	    . 'pgbouncer_ini = "' . $node->dir . qq{/pgbouncer.ini";\n}
-	    . 'pgbouncer_admin = "host=' . $node->run_dir . qq{ password='a Hush3'";\n});
+	append($node->conf, qq{# It was Hush1.\n}
+	    . qq{pgbouncer_databases = "shop password=Hush2";\nbackup_options = "s3-key=Hush3";\n});
 	append($node->data_dir . '/postgresql.conf', "archive_mode = on\n"
 	    . "archive_command = 'KEY=Hush4 $tool %p'\nrestore_command = '$tool -pHush5 %f %p'\n");
 }
@@ -114,6 +113,5 @@ my $bundle = bundle($n1);
 is(secrets_in($bundle), '', '... also without an agent');
 like($bundle, qr/^failoverd\.archive_command = '\[secret\] \S+tool --to \[secret\] %p'$/m,
     'the harmless words of a command stay');
-like($bundle, qr/^pgbouncer_admin = "host=\S+ \[secret\]";$/m, '... and those of a connection string');
 
 done_testing;

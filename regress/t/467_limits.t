@@ -1,8 +1,7 @@
-# 467: input that is large but ordinary: many pooled databases and tablespaces,
+# 467: input that is large but ordinary: many tablespaces,
 # a long archive_command, and more events than the replicated state holds.
 #
 # Group: operations
-# Needs: pgbouncer
 
 use strict;
 use warnings;
@@ -15,9 +14,8 @@ use Test::More;
 use CloneTest;
 use FailoverdTest qw(slurp);
 
-my $t = CloneTest->new(nodes => 1, settings => { pause_wait => '60s' });
-my $dir = own_directory($t->scratch('pgbouncer'));
-my @pools = map { "tenant$_" } 1 .. 300;
+my $t = CloneTest->new(nodes => 1);
+my $dir = own_directory($t->scratch('places'));
 
 sub own_directory
 {
@@ -26,17 +24,6 @@ sub own_directory
 	mkdir $path, 0700 or die "$path: $!\n";
 	chown +(getpwnam $t->{user})[2, 3], $path if $> == 0;
 	return $path;
-}
-
-sub put
-{
-	my ($path, $text) = @_;
-
-	open my $file, '>', $path or die "$path: $!\n";
-	print $file $text;
-	close $file or die "$path: $!\n";
-	chown +(getpwnam $t->{user})[2, 3], $path if $> == 0;
-	return;
 }
 
 sub succeeds
@@ -48,27 +35,6 @@ sub succeeds
 
 sub events { return @{ $t->ctl_json('events', @_)->{data}{events} } }
 
-put("$dir/$_", '') for qw(failoverd.ini users);
-put("$dir/pgbouncer.ini", <<"END");
-%include $dir/failoverd.ini
-[pgbouncer]
-unix_socket_dir = $dir
-auth_file = $dir/users
-pidfile = $dir/pid
-logfile = $dir/log
-END
-local $ENV{PATH} = "$ENV{PATH}:/usr/sbin";
-succeeds('PgBouncer starts',
-    $t->run({}, $t->as_user('pgbouncer', '-d', "$dir/pgbouncer.ini")));
-my $pooler = $t->wait_until(sub { slurp("$dir/pid") }, 30, 'its pid');
-my $test = $$;
-END { kill KILL => $pooler + 0 if $pooler && $$ == $test }
-
-$t->{conf} = {
-	pgbouncer_admin => "host=$dir port=6432 dbname=pgbouncer user=pgbouncer",
-	pgbouncer_databases => join(',', @pools),
-	pgbouncer_ini => "$dir/failoverd.ini",
-};
 $t->up;
 my ($n1, $n2) = ($t->node('n1'), $t->bare_host('n2'));
 $n1->psql('ALTER SYSTEM SET archive_mode = on') // die;
@@ -95,13 +61,6 @@ my $wal = $n1->psql('SELECT pg_walfile_name(pg_switch_wal())');
 ok($t->wait_until(sub { -e "$archive/$wal" }, 60, $wal), '... and archives');
 
 succeeds('a switchover', $t->ctl(qw(switchover --yes)));
-for my $verb (qw(PAUSE RESUME)) {
-	ok($t->wait_until(sub {
-		my %seen = map { $_ => 1 } slurp("$dir/log") =~ /$verb '(.*?)'/g;
-
-		return keys %seen == @pools;
-	}, 30, $verb), "... sends $verb for every database");
-}
 
 $t->ctl(qw(config set), "lag_warn=${_}GB", "max_lag_bytes=${_}GB",
     "slot_ttl=${_}d") for 2 .. 71;

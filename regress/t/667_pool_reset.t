@@ -64,11 +64,6 @@ is(($t->run({}, $t->{network}->enter('sw'), qw(psql -XAtq -f), $t->scratch('two.
     $t->conninfo('application_name=till')))[1], "Asia/Tokyo\ntill\n", 'a client keeps its time zone and name');
 isnt($t->query('SHOW timezone'), 'Asia/Tokyo', '... to itself');
 
-my ($reset) = slurp($t->path('app/pgbouncer.ini')) =~ /^(server_reset_query_always.*\n.*\n)/m;
-$reset =~ s/SELECT [^;]* from_sql/DEALLOCATE ALL/;
-like(slurp("$FindBin::Bin/../../contrib/pgbouncer/pgbouncer.ini"), qr/^\Q$reset\E/m,
-    'the sample for a PgBouncer of your own has the same reset');
-
 # --- A reset that fails -----------------------------------------------------
 
 $t->scram_sql('REVOKE EXECUTE ON FUNCTION pg_advisory_unlock_all FROM PUBLIC');

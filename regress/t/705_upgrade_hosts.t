@@ -57,36 +57,15 @@ sub restored
 	return $said;
 }
 
-sub start_pooled_client
-{
-	$n2->root_ok(q{cp /usr/share/doc/failoverd/examples/pgbouncer/pgbouncer.ini /etc/pgbouncer
-	    echo '"app" ""' >/etc/pgbouncer/userlist.txt
-	    sed -i 's/^auth_type.*/auth_type = trust/; s/^server_connect_timeout.*//' \
-	        /etc/pgbouncer/pgbouncer.ini
-	    install -o postgres /dev/null /var/lib/failoverd/pgbouncer.ini
-	    systemctl restart pgbouncer});
-	$n2->postgres_ok('cat >>/etc/failoverd/failoverd.conf', stdin => <<'END');
-pgbouncer_admin = "host=/run/postgresql port=6432 dbname=pgbouncer user=pgbouncer";
-pgbouncer_databases = "postgres";
-pgbouncer_ini = "/var/lib/failoverd/pgbouncer.ini";
-END
-	$n2->postgres_ok('failoverctl agent-restart n2 --yes');
-	$n2->write('/tmp/insert.sql', "INSERT INTO pooled VALUES (1);\n");
-	$lan->wait_until(sub { said($n2, 'psql -h 127.0.0.1 -p 6432 -U app postgres -c ""') =~ /^0/ },
-	    60, 'PgBouncer') or die "PgBouncer does not lead to the primary\n";
-	$n2->root_ok('systemd-run -q --unit pooled pgbench -n -h 127.0.0.1 -p 6432 -U app '
-	    . '-c 2 -R 10 -T 3000 -f /tmp/insert.sql postgres');
-}
-
 for my $host (@hosts) {
 	Package::bring($host, $deb);
 	my ($exit, $seen) = Package::apt($host, 'apt install --no-install-recommends '
-	    . './failoverd_*.deb pgbackrest' . ($host == $n2 ? ' pgbouncer' : ''));
+	    . './failoverd_*.deb pgbackrest');
 	die $seen if $exit != 0;
 }
 UpgradeHosts::create_cluster($n1, $old, '-o work_mem=7MB');
 $n1->root_ok("echo 'host postgres app samenet trust' >>/etc/postgresql/$old/main/pg_hba.conf");
-$n1->sql('CREATE TABLE words (word text); CREATE TABLE pooled (n int); GRANT ALL ON pooled TO PUBLIC');
+$n1->sql('CREATE TABLE words (word text)');
 $lan->cluster(@hosts, { init => "--yes --adopt /var/lib/postgresql/$old/main" });
 # Debian's package of the new version creates this cluster.
 UpgradeHosts::create_cluster($n2, $new);
@@ -102,16 +81,10 @@ step('a minor version', sub {
 });
 
 step('a major version', sub {
-	start_pooled_client();
-	like(type('Try it'), qr{PgBouncer holds.* /etc/postgresql/$old/main becomes /etc/postgresql/$new/main},
+	like(type('Try it'), qr{ /etc/postgresql/$old/main becomes /etc/postgresql/$new/main},
 	    'the dry run names the new paths');
 	like(type('Upgrade'), qr/n1 is primary on PostgreSQL $new\. Writes paused for/, 'the result');
 	$writer->goes_on('on the new version');
-	my $pooled = $n1->sql('SELECT count(*) FROM pooled');
-	ok($lan->wait_until(sub { $n1->sql('SELECT count(*) FROM pooled') > $pooled }, 30, 'rows') &&
-	    ($n2->root('systemctl is-active pooled'))[0] == 0,
-	    'no transaction through PgBouncer has failed');
-	$n2->root_ok('systemctl stop pooled');
 	is($_->sql('SHOW data_directory; SHOW work_mem'), "/var/lib/postgresql/$new/main\n7MB",
 	    $_->name . ' has the new path and its settings') for $n1, $n2;
 	like($n2->root_ok('pg_lsclusters -h'), qr/\A$new +main +5432 +online,recovery[^\n]*\n\z/,

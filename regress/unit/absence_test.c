@@ -11,13 +11,13 @@ static struct node_absences known;
 static const char *
 event_after(int64_t ms, bool n3_reports)
 {
-	static struct command command = { .type = CMD_EVENT };
+	static struct command command;
 	struct raft_entry entry;
 
 	w.now = monotime_add_ms(w.now, ms);
 	for (uint32_t id = 1; id <= (n3_reports ? 3U : 2U); id++)
 		state_hear(&w.view, &w.reports[id], w.now);
-	if (!absence_next_event(&known, &w.state, &w.view, w.now, command.why))
+	if (!absence_next_event(&known, &w.state, &w.view, w.now, &command))
 		return "";
 	make_entry(&command, &entry);
 	(void)apply_entry(&entry);

@@ -2,20 +2,19 @@
  * admission_test.c - tests that no certificate is issued before its key is
  * committed.
  *
- * The test mocks the CA, the Raft log and the joining hosts.  The key of a
+ * The test mocks the CA and the Raft log.  The key of a
  * request is its first letter, and a proposal stays pending until the test
  * completes it.
  */
-#include "membership/admission.h"
+#include "clone/admission.h"
 
 #include <string.h>
 
-#include "membership/guests.h"
+#include "net/token.h"
 #include "tap.h"
 
 static struct local local;
 static const struct certificate signer = { .local = &local };
-static bool invited;
 
 static struct command proposed;
 static raftio_done_fn *proposal_done;
@@ -47,12 +46,12 @@ raftio_propose(struct raftio *raftio, const struct command *command,
 	proposal_arg = arg;
 }
 
-const struct invitation *
-guests_invitation(struct guest_links *guests, const char *node)
+static void
+invite(const char *secret)
 {
-	(void)guests;
-	(void)node;
-	return invited ? &local.state.invitations[0] : NULL;
+	local.state.invitations[0] = (struct invitation){ .name = "n2",
+		.until_us = 2 };
+	token_hash(secret, local.state.invitations[0].key_hash);
 }
 
 int64_t
@@ -75,8 +74,8 @@ static void
 ask(uint32_t job_id, const char *csr, const char *address)
 {
 	const struct job job = { .id = job_id, .name = "n2" };
-	json_t *request = json_pack("{s:s,s:s,s:s}", "csr", csr, "advertise",
-	    address, "pg_advertise", "n2:5432");
+	json_t *request = json_pack("{s:s,s:s,s:s,s:s}", "secret", "word",
+	    "csr", csr, "advertise", address, "pg_advertise", "n2:5432");
 
 	answers = 0;
 	proposal_done = NULL;
@@ -133,19 +132,19 @@ test_job(void)
 }
 
 static void
-test_guest(void)
+test_token(void)
 {
 	local.state.member_count = 0;
-	invited = true;
+	invite("word");
 	ask(0, "A", "n2:7432");
-	ok(waits_for(CMD_JOB_START), "the job of a guest is begun first");
+	ok(waits_for(CMD_JOB_START), "with a token, the job is begun first");
 	conclude(false);
 	ok(ended(ADMISSION_REFUSED), "no member without it");
 	ask(0, "A", "n2:7432");
-	invited = false;
+	invite("another");
 	conclude(true);
-	ok(ended(ADMISSION_REFUSED), "nor when the token has run out since");
-	invited = true;
+	ok(ended(ADMISSION_REFUSED), "nor when the token was replaced since");
+	invite("word");
 	ask(0, "A", "n2:7432");
 	conclude(true);
 	ok(waits_for(CMD_MEMBER_ADD), "else the member follows");
@@ -157,6 +156,6 @@ int
 main(void)
 {
 	test_job();
-	test_guest();
+	test_token();
 	return done_testing();
 }

@@ -62,7 +62,6 @@ news(json_t *announced, const struct found_warning *current)
 
 	if (current != now.warnings)
 		return -1;
-	alarm_summary_add_codes(last, &now);
 	alarm_current_facts(&now, last, &facts);
 	summary = alarm_summary_next(&facts, last, &now);
 	begun = alarm_summary_difference(summary, last);
@@ -71,21 +70,6 @@ news(json_t *announced, const struct found_warning *current)
 	json_decref(json_pack("[oooo]", last, summary, begun, ended));
 	clear();
 	return (int)count;
-}
-
-static void
-test_similar_texts(void)
-{
-	json_t *old = finding(NULL, NULL,
-	    "no automatic failover if site west: 1");
-	json_t *last = json_pack("{s:[o]}", "warnings", old);
-
-	finds("site_needed", "east", "no automatic failover if site east");
-	finds("site_needed", "west", "no automatic failover if site west");
-	alarm_summary_add_codes(last, &now);
-	is_text(json_string_value(json_object_get(old, "subject")), "west",
-	    "old warnings that begin alike are told apart");
-	json_decref(last);
 }
 
 static void
@@ -126,21 +110,15 @@ main(void)
 	is_int(news(finding("disk", "n2", "a"),
 		   degrading(silenced(finds("disk", "n2", "a")))),
 	    0, "a silence gives no all-clear");
-	is_int(news(finding(NULL, NULL,
-			"n2: its agent has not reported for 9 s"),
-		   finds("agent", "n2",
-		       "n2: its agent has not reported to this coordinator")),
-	    0, "the alarm of an older agent is not repeated");
 	is_int(news(finding(NULL, NULL, "n2 is not streaming"),
 		   finds("paused", "a", "failover is paused")),
-	    11, "... but can end");
+	    11, "a stored warning without a code can end");
 
 	degrading(silenced(finds("disk", "n2", "a")));
 	ok(alarm_summary_is_silenced(&now),
 	    "a verdict is silenced with its cause");
 	degrading(finds("agent", "n3", "a"));
 	ok(!alarm_summary_is_silenced(&now), "... unless it has another");
-	test_similar_texts();
 	test_subject();
 	return done_testing();
 }

@@ -1,7 +1,7 @@
 /*
  * clone_options_test.c - how a copy is to be made, out of a job's arguments.
  */
-#include "execute/clone_options.h"
+#include "clone/clone_options.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -71,7 +71,9 @@ test_check(void)
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		copy = json_loads(cases[i].json, 0, NULL);
 		errmsg[0] = '\0';
-		is_int(clone_options_check(copy, errmsg),
+		const struct clone_copy fields = clone_copy_read(copy);
+
+		is_int(clone_options_check(&fields, errmsg),
 		    cases[i].error[0] == '\0' ? 0 : -1, cases[i].json);
 		is_text(errmsg, cases[i].error, "and says so");
 		json_decref(copy);

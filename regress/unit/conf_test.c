@@ -281,7 +281,7 @@ test_meant(void)
 	    ":4: duplicate key \"Node\"");
 	put(wide, sizeof(wide));
 	ok(conf_read(&conf, file, errmsg) == -1 && strstr(errmsg,
-	    "is in UTF-16; save it as UTF-8") != NULL, "UTF-16 is named");
+	    "as UTF-16 does; save it as UTF-8") != NULL, "UTF-16 is named");
 	conf_init(&conf);
 	ok(conf_set(&conf, "postgresql.data_dir", "/srv/pg/data//", errmsg) ==
 	    0 && strcmp(conf.data_dir, "/srv/pg/data") == 0,

@@ -108,7 +108,7 @@ main(void)
 	verify(seven, true);
 	ok(strstr(repository->walk.text, "...") != NULL, "seven do not fit");
 	is_int(recognized(), seven, "... but all are recognized");
-	ok(released_corrupt_file(repository->walk.text, file),
+	ok(outcome_corrupt_file(repository->walk.text, file),
 	    "the file is known");
 	is_text(file, "base/5/16384", "... by its whole name");
 	is_int(next_source(), 1, "the next backup comes from the sound node");

@@ -292,8 +292,8 @@ test_corrupt_pages(void)
 {
 	static const char standbys[] = OUTCOME_CORRUPT "n2, n3: base/5/1";
 
-	ok(outcome_is_corrupt_on(standbys, "n3") &&
-		!outcome_is_corrupt_on(standbys, "n"),
+	ok(outcome_finds_corrupt(&w.state, standbys, "n3") &&
+		!outcome_finds_corrupt(&w.state, standbys, "n"),
 	    "whole names are compared");
 	set_repository("/mnt/backups");
 	w.state.repositories[0].spec.test.days = 0;

@@ -90,16 +90,6 @@ test_poolers(void)
 	is_int(wanted(), CMD_NONE, "one has");
 	is_trace("switchover: 1 agents have not paused their poolers yet\n",
 	    "why it waits");
-	strcpy(report_of(3)->more.waits_for, "a transaction of app");
-	say(3);
-	is_int(wanted(), CMD_JOB_STEP, "the other's clients are in the way");
-	is_text(w.decision.command.u.job_step.text, "waits up to 5000 ms for a "
-	    "transaction of app before terminating it; other clients can "
-	    "continue",
-	    "which the job says");
-	ok(apply(&w.decision.command), "said");
-	see_step();
-	is_int(wanted(), CMD_NONE, "once");
 	report_of(2)->paused_step = job()->step_index;
 	say(2);
 	report_of(3)->paused_step = job()->step_index - 1;

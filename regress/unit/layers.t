@@ -19,8 +19,9 @@ my $source = abs_path($ENV{FAILOVERD_SRC} || '.');
 # A subfolder that is not listed here is a part of its parent.
 my @layers = qw(core core/raft core/state core/health core/decide core/node lib
     host takeover guard net consensus postgres postgres/wal postgres/data
-    postgres/config postgres/sql takeover/server configuration upgrade
-    execute/fence execute/tasks execute pgbackrest membership backup health
+    postgres/config postgres/sql takeover/server configuration upgrade clone
+    execute/fence execute/tasks execute pgbackrest membership clone/coordinator
+    backup health
     clients health/verdict status web control preload);
 # Programs may use every layer, and nothing may use them.
 my @programs = map { 'bin/' . basename($_) } glob "$source/src/bin/*";
@@ -190,10 +191,11 @@ my @reserved = (
 	# Tasks and requests have lifetimes of their own; see lib/background.h.
 	[ 'workers_queue', qw(lib/background.c bin/failoverd/host_world.c
 	    control/request_wait.c) ],
-	# All but the first poll several connections at once.
+	# All but the first poll their connections.
 	[ 'PQ(?:connect(?:db|Start|Poll)|ping|setdb|reset)\w*',
 	    qw(postgres/sql_session.c postgres/sql/probe_session.c
-	    postgres/config/postgres_tls_handshake.c clients/pooler_console.c) ],
+	    postgres/config/postgres_tls_handshake.c
+	    bin/failover-gateway/console.c) ],
 	# These fetch files as binary results.
 	[ 'PQexec\w*', qw(bin/failover-copy/failover-copy.c
 	    bin/failover-upgrade/fetch_catalogs.c) ],
@@ -225,7 +227,7 @@ none('no statement reads a view in place of its function', map {
 
 # --- wording ------------------------------------------------------------------
 
-# Only released_text.c may search a text for words that one of our programs writes.
+# Only the reader of stored backup outcomes may search a text for our own words.
 # The test sees phrases, and any word that is sought in a message.
 my $string = qr/(?:"(?:[^"\\\n]|\\.)*"\s*)+/;
 my $search = qr/\b(?:str(?:case)?str|strn?(?:case)?cmp|sscanf|memmem|text_starts)
@@ -240,7 +242,6 @@ closed the connection|could not access file |could not load |could not fork
 not connected|START WAL LOCATION: |shut down|in production|syncing data to disk
 # These are typed by the user, or are the whole value of a field.
  days ago|given back|not kept|type|(no profile)
-the known_hosts entry saved by this job
 # These belong to the formats of our files.
 before it: |the copy is whole\nincarnation |ALTER SYSTEM: |
 what is to change is fetched into a stage|never used: reserved by failoverd
@@ -254,7 +255,7 @@ sub words_in
 
 /^#define (\w+)\s+($string)$/ and $macros{$1} = $2
     for map { split /\n/ } values %text;
-for my $path (grep { !/released_text\.c$/ } sort keys %folder) {
+for my $path (grep { !/backup_outcome\.c$/ } sort keys %folder) {
 	my $code = $text{$path} =~ s/^#(?:include|define \w+\s+$string$).*//mgr;
 
 	$code =~ s/'(?:[^'\\]|\\.)'|\b(?:strlen|sizeof)\(\w+\)/0/g;

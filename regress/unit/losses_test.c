@@ -149,12 +149,10 @@ test_shown(void)
 	now = json_object_get(report, "messages");
 	ok(!losses_was_shown(report, json_array_get(now, 0), args),
 	    "a slot that was created after the question is announced");
-	ok(losses_was_shown(report, json_array_get(now, 1), args) &&
-		losses_was_shown(report, json_array_get(now, 2), args),
-	    "the table and the sessions are not announced twice");
-	json_object_set_new(args, "sessions_shown", json_false());
+	ok(losses_was_shown(report, json_array_get(now, 1), args),
+	    "the table is not announced twice");
 	ok(!losses_was_shown(report, json_array_get(now, 2), args),
-	    "the field counts before the wording");
+	    "sessions count as shown only by their field");
 	json_object_set_new(args, "sessions_shown", json_true());
 	json_object_del(args, "shown");
 	ok(losses_was_shown(report, json_array_get(now, 2), args) &&

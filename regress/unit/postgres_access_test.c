@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../../src/membership/clone_includes.h"
+#include "../../src/clone/coordinator/clone_includes.h"
 #include "../../src/postgres/sql/probe_login.h"
 #include "lib/file.h"
 #include "lib/json_text.h"

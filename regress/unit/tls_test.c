@@ -359,13 +359,8 @@ push(SSL *ssl, bool *done, char *error)
 	rc = *done ? SSL_read(ssl, &byte, 1) : SSL_do_handshake(ssl);
 	if (rc == 1)
 		*done = true;
-	else if (SSL_get_error(ssl, rc) != SSL_ERROR_WANT_READ) {
-		bool refused = tls_certificate_was_refused();
-
+	else if (SSL_get_error(ssl, rc) != SSL_ERROR_WANT_READ)
 		tls_explain(ssl, error);
-		ok(refused == (strstr(error, "not accept our certificate") !=
-		    NULL), "the fact agrees with the words: %s", error);
-	}
 }
 
 static struct ends

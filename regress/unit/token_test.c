@@ -32,7 +32,6 @@ main(void)
 	unsigned accepted = 0;
 	size_t len, i;
 
-	memset(in.ca_hash, 0xfe, sizeof(in.ca_hash));
 	is_int(token_format(&in, text), 0, "a token");
 	ok(strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	    "0123456789-_") == strlen(text), "is one word: %s", text);
@@ -56,7 +55,7 @@ main(void)
 	refused(copy, "copied incompletely", "half a token");
 	refused("", "is not a token", "an empty file");
 	refused("ssh-ed25519 AAAA", "is not a token", "another file");
-	refused("\xff\xfe" "f", "save it as plain text", "UTF-16");
+	refused("\xff\xfe" "f", "in plain text", "UTF-16");
 	snprintf(copy, sizeof(copy), "\xef\xbb\xbf'%.40s\r\n %s'\r\n", text,
 	    text + 40);
 	ok(token_parse(copy, &out, errmsg) == 0 && memcmp(&in, &out,

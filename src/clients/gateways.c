@@ -12,7 +12,6 @@
 #include <sys/resource.h>
 
 #include "clients/gateway_message.h"
-#include "clients/pooler.h"
 #include "consensus/coordinator.h"
 #include "consensus/local.h"
 #include "core/primary_health.h"
@@ -155,6 +154,18 @@ read_given_secret(struct gateways *g, bool pools, const char *variable,
 	}
 }
 
+/* Returns the job that is stopping the primary, or is about to; or NULL. */
+static const struct job *
+pausing_job(const struct state *state)
+{
+	for (uint32_t i = 0; i < state->job_count; i++)
+		if (state->jobs[i].status == JOB_RUNNING &&
+		    (state->jobs[i].step == JOB_STEP_PAUSE ||
+			state->jobs[i].step == JOB_STEP_STOP))
+			return &state->jobs[i];
+	return NULL;
+}
+
 /* ---- news ---- */
 
 static void
@@ -163,7 +174,7 @@ gather_news(const struct gateways *g, struct gateway_news *news)
 	const struct local *local = g->local;
 	const struct state *state = &local->state;
 	const struct reign *reign = state_reign(state);
-	const struct job *job = pooler_pausing_job(state);
+	const struct job *job = pausing_job(state);
 
 	*news = (struct gateway_news){ .generation = state->generation,
 		.forced_by = raftio_identity(local->raftio)->forced_by,
@@ -472,11 +483,9 @@ sum_of_pools(const struct gateways *g)
 void
 gateways_fill_report(const struct gateways *g, struct report *report)
 {
-	if (sum_of_pools(g) == 0)
-		return;
-	if (!report->has_poolers || g->paused_step < report->paused_step)
+	report->has_poolers = sum_of_pools(g) != 0;
+	if (report->has_poolers)
 		report->paused_step = g->paused_step;
-	report->has_poolers = true;
 }
 
 static void

@@ -44,6 +44,7 @@ enum request_flag {
 	X("add-witness", control_clone,                                        \
 	    AT_COORDINATOR | NEEDS_STATE | ADDS_MEMBER | ONE_VERSION)          \
 	X("cancel", control_cancel, AT_COORDINATOR)                            \
+	X("host-key", control_host_key, AT_COORDINATOR)                        \
 	X("clone-facts", control_clone_facts, HERE_ONLY)                       \
 	X("detach", control_detach, HERE_ONLY)                                 \
 	X("adopt", control_adopt, AT_COORDINATOR | NEEDS_STATE | ONE_VERSION)  \

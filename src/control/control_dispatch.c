@@ -318,14 +318,6 @@ control_dispatch(struct request *r, json_t *line)
 		    "this agent does not know the command \"%.40s\"", cmd);
 		return;
 	}
-	/* A host that is not a member yet may only ask to join. */
-	if (strcmp(cmd, "join") != 0 && r->remote_node[0] != '\0' &&
-	    guests_find(&r->membership->guests, r->remote_node) != NULL) {
-		request_answer(r, EXIT_NOT_PERMITTED, NULL,
-		    "a join token can only be used to join the cluster, not to "
-		    "run other commands");
-		return;
-	}
 	snprintf(r->cmd, sizeof(r->cmd), "%s", cmd);
 	if (strstr(cmd, "-dry-run") != NULL)
 		json_object_set_new(r->args, "dry_run", json_true());

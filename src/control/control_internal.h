@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "clone/clone_job.h"
 #include "consensus/coordinator.h"
 #include "control/control_server.h"
 #include "control_commands.h"
@@ -146,6 +147,8 @@ bool	request_answer(struct request *r, int exit_status, const char *hint,
 /* Sets the data of those four, and takes it over. */
 void	request_set_data(struct request *r, json_t *data);
 void	request_data(struct request *r, json_t *data);
+/* Answers a dry run.  After a "preview", the command itself may follow. */
+void	request_planned(struct request *r, const char *plan, json_t *data);
 void	request_relay(struct request *r, const json_t *line);
 void	request_progress_of(void *request, const char *text);
 /* Sends a line of progress that is not repeated as a keepalive. */
@@ -275,10 +278,12 @@ void	request_agree(struct request *r, const struct command *command);
 bool	request_checks_name(struct request *r, const char *name);
 /* Returns false after refusing "--source backup" for lack of a repository. */
 bool	request_checks_repository(struct request *r);
-/* "copy" of a request, sound and with a source; NULL: it was refused. */
-json_t	*control_copy_options(struct request *r, bool witness);
-/* What a job remembers of them, to be freed; takes args.  NULL: refused. */
-char	*control_job_args(struct request *r, json_t *args);
+/*
+ * Completes what was asked for by a site and a source, and makes that the arguments
+ * of the job, which has its name.  Returns false after refusing the request.
+ */
+bool	request_plans_clone(struct request *r, struct clone_job asked,
+	    struct job *job);
 
 /* ---- control_admit.c ---- */
 request_fn control_rotate_join_secret;

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "core/mutant.h"
-#include "core/released_text.h"
 #include "core/texts.h"
 #include "lib/json_text.h"
 #include "lib/text_buffer.h"
@@ -409,19 +408,9 @@ bool
 losses_was_shown(const json_t *report, const json_t *message,
     const json_t *args)
 {
-	const json_t *shown = json_object_get(args, "shown"), *earlier;
-	const json_t *sessions_shown = json_object_get(args, "sessions_shown");
-	json_t *about_sessions = sessions_message(report);
-	const bool is_about_sessions = json_equal(message, about_sessions);
-	size_t i;
+	json_auto_t *about_sessions = sessions_message(report);
 
-	json_decref(about_sessions);
-	if (!is_about_sessions)
-		return json_contains(shown, message);
-	if (sessions_shown != NULL)
-		return json_is_true(sessions_shown);
-	json_array_foreach(shown, i, earlier)
-		if (released_counts_sessions(json_string_value(earlier)))
-			return true;
-	return false;
+	return json_equal(message, about_sessions) ?
+	    json_flag(args, "sessions_shown") :
+	    json_contains(json_object_get(args, "shown"), message);
 }

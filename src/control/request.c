@@ -2,6 +2,7 @@
  * request.c - helpers that many commands share: reading a request's arguments,
  * finding its members, and answering it.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "control_internal.h"
@@ -10,6 +11,7 @@
 #include "core/shorten.h"
 #include "host/service.h"
 #include "lib/path.h"
+#include "lib/text_buffer.h"
 #include "membership/forming.h"
 
 const char *
@@ -101,6 +103,22 @@ void
 request_data(struct request *r, json_t *data)
 {
 	request_result(r, EXIT_DONE, "", NULL, data);
+}
+
+void
+request_planned(struct request *r, const char *plan, json_t *data)
+{
+	const size_t len = strlen(plan);
+	struct text_buffer out = { 0 };
+	char *text;
+
+	text_add(&out, "%s", plan);
+	if (!request_flag_arg(r, "preview"))
+		text_add(&out, "%snothing was changed",
+		    len > 0 && plan[len - 1] != '\n' ? "; " : "");
+	text = text_finish(&out, NULL);
+	request_result(r, EXIT_DONE, text != NULL ? text : plan, NULL, data);
+	free(text);
 }
 
 void

@@ -172,7 +172,7 @@ pushed(void *arg, const struct child_result *result)
 	char name[WAL_NAME_MAX];
 
 	if (result->ok) {
-		if (outcome_warning(result->last_line) != NULL)
+		if (result->last_line[0] != '\0')
 			log_warning("archive", "%s", result->last_line);
 		log_info("archive",
 		    "archived overdue WAL file %s, which no "

@@ -3,7 +3,6 @@
  */
 #include <stdlib.h>
 
-#include "core/released_text.h"
 #include "core/shorten.h"
 #include "rejoin_internal.h"
 
@@ -108,7 +107,8 @@ rejoin_ask_for_clone(struct execute *ex, const char *why)
 		why[0] != '\0'	   ? why :
 				     ex->rejoin->found.why,
 	    words[0] != '\0' ? ": " : "", words,
-	    asked ? "clone it again: failoverctl reclone " : WORDS_CLONE_AGAIN,
+	    asked ? "clone it again: failoverctl reclone " :
+		    "it has to be cloned again",
 	    asked ? ex->local->conf.node : "");
 }
 

@@ -19,13 +19,11 @@
 #include "lib/reason.h"
 #include "postgres/disks.h"
 #include "rejoin_internal.h"
-#include "core/released_text.h"
 
 #define REWIND_AGAIN_MS	2000
 #define ROOM_AGAIN_MS	30000	/* when there was not enough room ... */
 #define ROOM_LONGEST_MS	600000	/* ... and nothing has been freed since */
-#define MB		((uint64_t)1024 * 1024)
-#define ROOM_FREED_MB	16	/* freeing this much always ends the delay */
+#define ROOM_FREED	524288	/* bytes; freeing this much ends the delay */
 #define REWIND_ERRORS	5	/* in a row, with a source that answers */
 
 bool
@@ -93,24 +91,6 @@ free_bytes(const struct execute *ex)
 }
 
 /*
- * A rewind that failed for lack of disk space is retried after a delay.  Returns
- * how many bytes must be freed for the rewind to be retried at once.
- */
-static uint64_t
-bytes_worth_a_try(const char *error)
-{
-	const char *said = strstr(error, strerror(ENOSPC));
-	const uint64_t missing_mb = said == NULL ? 0 : released_missing_mb(said);
-
-	/*
-	 * Ask for half a megabyte less than is missing, because logs and other
-	 * files grow while the operator frees the space.
-	 */
-	return missing_mb == 0 || missing_mb > ROOM_FREED_MB ?
-	    ROOM_FREED_MB * MB : missing_mb * MB - MB / 2;
-}
-
-/*
  * Working out the room may cost the source a checkpoint and a read of all its
  * files, so that is repeated ever more rarely until space is freed.
  */
@@ -121,7 +101,7 @@ is_too_early(const struct execute *ex)
 	int64_t wait_ms = (int64_t)ROOM_AGAIN_MS * run->short_of_room;
 
 	if (run->short_of_room == 0 ||
-	    free_bytes(ex) > run->free_bytes + bytes_worth_a_try(run->error))
+	    free_bytes(ex) > run->free_bytes + ROOM_FREED)
 		wait_ms = REWIND_AGAIN_MS;
 	/* The source was just promoted, and its commits may wait for this node. */
 	if (run->source_is_early && monotime_diff_ms(ex->local->now,

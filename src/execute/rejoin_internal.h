@@ -4,10 +4,10 @@
 #ifndef FAILOVERD_REJOIN_INTERNAL_H
 #define FAILOVERD_REJOIN_INTERNAL_H
 
+#include "clone/clone_options.h"
 #include "core/late_commits.h"
 #include "core/rejoin.h"
 #include "core/rejoin_phase.h"
-#include "execute/clone_options.h"
 #include "execute/work_copy.h"
 #include "execute_rejoin.h"
 

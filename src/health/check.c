@@ -744,6 +744,8 @@ check_put_notes(struct checker *checker,
 
 	check_note(checker, CHECK_PASSWORD,
 	    error[0] != '\0' ? CHECK_FAIL : CHECK_NONE, "", "%s", error);
+	if (checker->local->conf.names_pgbouncer)
+		check_note(checker, CHECK_PGBOUNCER, CHECK_FAIL, CONF_PGBOUNCER_HINT, CONF_PGBOUNCER_GONE);
 	for (id = 0; id < CHECK_COUNT; id++)
 		if (checker->notes[id].level > findings[id].level)
 			findings[id] = checker->notes[id];

@@ -128,7 +128,7 @@ outage_events_turn(struct outage_keeper *keeper, bool beat)
 {
 	const struct coordinator *coordinator = keeper->parts->coordinator;
 	struct local *local = keeper->parts->local;
-	char text[TEXT_MAX_LEN + 1];
+	struct command command = { .time_us = local_wall_us(local) };
 
 	follow_majority(keeper);
 	if (!raftio_may_decide(local->raftio) || local->stopping)
@@ -142,6 +142,6 @@ outage_events_turn(struct outage_keeper *keeper, bool beat)
 		return;
 	tell_primary(keeper);
 	if (absence_next_event(&keeper->coordinator.absences, &local->state,
-		&coordinator->view, local->now, text))
-		propose(local, local_wall_us(local), text);
+		&coordinator->view, local->now, &command))
+		raftio_propose(local->raftio, &command, NULL, NULL);
 }

@@ -12,7 +12,6 @@
 #include "core/liveness.h"
 #include "core/rejoin.h"
 #include "core/rejoin_phase.h"
-#include "core/released_text.h"
 #include "core/tags.h"
 #include "health/check_round.h"
 #include "host/launch.h"
@@ -258,11 +257,7 @@ warn_of_standby(struct assessment *s, const struct member *member,
 	warning.command = report->receiver_streaming || member->reclone != 0 ?
 	    NULL :
 	    FAILOVERCTL("rejoin %s --dry-run", member->name);
-	/* A message that names a command asks the operator to act. */
-	if (released_names_command(report->message))
-		status_warn(s, FINDING_not_streaming, "%s: %s", member->name,
-		    report->message);
-	else if (says)
+	if (says)
 		status_add(s, warning, "%s: %s", member->name, report->message);
 	else
 		status_add(s, warning, "%s is not streaming (%s)", member->name,

@@ -247,8 +247,6 @@ print_conf(const struct conf *conf)
 		char *text;
 		size_t size;
 	} values[] = {
-		{ copy.pgbouncer_admin, sizeof(copy.pgbouncer_admin) },
-		{ copy.pgbouncer_databases, sizeof(copy.pgbouncer_databases) },
 		{ copy.backup_repository, sizeof(copy.backup_repository) },
 		{ copy.backup_options, sizeof(copy.backup_options) },
 	};

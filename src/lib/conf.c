@@ -187,17 +187,6 @@ static const struct conf_key keys[] = {
 	    "directory of programs to run on cluster events; if empty, none "
 	    "are run",
 	    AT(hooks) },
-	{ "pgbouncer_admin", TYPE_TEXT, "", 0, FIT(pgbouncer_admin),
-	    "connection strings of PgBouncer admin consoles, separated by "
-	    "\";\"",
-	    AT(pgbouncer_admin) },
-	{ "pgbouncer_databases", TYPE_TEXT, "", 0, FIT(pgbouncer_databases),
-	    "PgBouncer databases that point to the primary: \"app, reports "
-	    "pool_size=20\"",
-	    AT(pgbouncer_databases) },
-	{ "pgbouncer_ini", TYPE_PATH, "", 0, FIT(pgbouncer_ini),
-	    "file that the agent writes and pgbouncer.ini includes",
-	    AT(pgbouncer_ini) },
 };
 
 #define KEY_COUNT	(sizeof(keys) / sizeof(keys[0]))
@@ -682,6 +671,13 @@ load_setting(struct conf *conf, config_setting_t *setting, const char *group,
 	snprintf(path, sizeof(path), "%s%s", group,
 	    config_setting_name(setting));
 	key = find_key(path);
+	/* The database has to start with a file that still has these keys. */
+	if (strncasecmp(path, "pgbouncer", strlen("pgbouncer")) == 0) {
+		text = config_setting_get_string(setting);
+		conf->names_pgbouncer |= strcasestr(path, "admin") != NULL &&
+		    text != NULL && text[0] != '\0';
+		return 0;
+	}
 	if (key == NULL && typed_is(path, "postgresql"))
 		return fail(errmsg, "key \"postgresql\": must be a group like "
 		    "{ data_dir = \"...\"; }, not %s", type_name(setting));

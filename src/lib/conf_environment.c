@@ -11,6 +11,7 @@
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -150,6 +151,7 @@ conf_take_environment(struct conf *conf, char *errmsg)
 	if (secret_variable(JOIN_SECRET_VARIABLE)[0] != '\0' ||
 	    secret_variable(JOIN_SECRET_VARIABLE "_FILE")[0] != '\0')
 		conf->has_join_secret = conf->uses_environment = true;
+	conf->names_pgbouncer |= getenv(PREFIX "PGBOUNCER_ADMIN") != NULL;
 	for (unsigned i = 0; conf_key_name(i) != NULL; i++)
 		if (take_variable(conf, conf_key_name(i), errmsg) != 0)
 			return -1;

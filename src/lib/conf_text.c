@@ -127,14 +127,11 @@ int
 conf_text_normalize(const char *path, char *text, size_t len, char *errmsg)
 {
 	text[len] = '\0';
-	if (len >= 2 &&
-	    (memcmp(text, "\xff\xfe", 2) == 0 ||
-		memcmp(text, "\xfe\xff", 2) == 0 || text[0] == '\0' ||
-		text[1] == '\0'))
-		return fail(errmsg,
-		    "file \"%s\" is in UTF-16; save it as UTF-8", path);
 	if (strlen(text) != len)
-		return fail(errmsg, "file \"%s\" contains a zero byte", path);
+		return fail(errmsg,
+		    "file \"%s\" contains a zero byte, as UTF-16 does; save it "
+		    "as UTF-8",
+		    path);
 	if (strncmp(text, "\xef\xbb\xbf", 3) == 0)
 		memmove(text, text + 3, len - 3 + 1);
 	normalize_newlines(text);

@@ -101,14 +101,10 @@ secret_file_check(const char *path, uid_t user, enum secret_file_rule rule,
 int
 secret_files_check(const struct conf *conf, uid_t user, char *errmsg, char *fix)
 {
-	const char *admin = conf->pgbouncer_admin;
-	const bool has_password = fnmatch("*password[ =]*", admin, 0) == 0 ||
-	    fnmatch("*://*:*@*", admin, 0) == 0;
 	const char *const files[] = { conf->join_secret_file,
 		conf->gateway_secret_file, conf->pool_secret_file,
 		conf->backup_credentials_file, conf->backup_key_file,
-		conf->passfile, secret_variable("POSTGRES_PASSWORD_FILE"),
-		has_password ? conf->file : "" };
+		conf->passfile, secret_variable("POSTGRES_PASSWORD_FILE") };
 
 	for (size_t i = 0; i < COUNT_OF(files); i++)
 		if (secret_file_check(files[i], user, SECRET_FILE_GIVEN, errmsg,

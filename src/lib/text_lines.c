@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/allocate.h"
+#include "lib/conf_text.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-
-#define BOM "\xEF\xBB\xBF"
 
 char *
 text_lines_trim(char *text)
@@ -43,48 +43,28 @@ text_lines_comment_offset(const char *line)
 	return i;
 }
 
-static int
-append_lines(json_t *lines, const char *path, char *text, char *errmsg)
-{
-	while (*text != '\0') {
-		char *line = text, *end = text + strcspn(text, "\r\n");
-
-		text = end + (*end != '\0') + (strncmp(end, "\r\n", 2) == 0);
-		*end = '\0';
-		line = text_lines_trim(line);
-		if (json_array_append_new(lines, json_string(line)) == 0)
-			continue;
-		if (!text_lines_is_comment(line))
-			return fail(errmsg,
-			    "line %zu of \"%s\" is not valid UTF-8",
-			    json_array_size(lines) + 1, path);
-		json_array_append_new(lines, json_string(""));
-	}
-	return 0;
-}
-
 json_t *
 text_lines_split(const char *path, const char *bytes, size_t len, char *errmsg)
 {
-	const size_t skip = len >= 3 && memcmp(bytes, BOM, 3) == 0 ? 3 : 0;
-	char *text = calloc(1, len - skip + 1);
-	json_t *lines = json_array();
-	int result;
+	json_auto_t *lines = json_array();
+	SCOPED_FREE char *copy = allocate(len + 1);
+	char *text = memcpy(copy, bytes, len);
 
-	if (text != NULL && len > skip)
-		memcpy(text, bytes + skip, len - skip);
-	if (text == NULL)
-		result = fail(errmsg, "out of memory");
-	else if (strlen(text) != len - skip)
-		result = fail(errmsg,
-		    "\"%s\" is UTF-16 or binary; save it as UTF-8 text", path);
-	else
-		result = append_lines(lines, path, text, errmsg);
-	free(text);
-	if (result == 0)
-		return lines;
-	json_decref(lines);
-	return NULL;
+	if (conf_text_normalize(path, text, len, errmsg) != 0)
+		return NULL;
+	while (text != NULL && *text != '\0') {
+		const char *line = text_lines_trim(strsep(&text, "\n"));
+		json_t *string = json_string(line);
+
+		if (string == NULL && !text_lines_is_comment(line)) {
+			fail(errmsg, "line %zu of \"%s\" is not valid UTF-8",
+			    json_array_size(lines) + 1, path);
+			return NULL;
+		}
+		json_array_append_new(lines,
+		    string != NULL ? string : json_string(""));
+	}
+	return json_incref(lines);
 }
 
 json_t *

@@ -29,7 +29,7 @@
 #include "membership/node_defaults.h"
 #include "net/server_ca.h"
 #include "net/tls.h"
-#include "own_files.h"
+#include "membership/own_files.h"
 #include "lib/child.h"
 #include "postgres/first_data.h"
 #include "postgres/postgres_alone.h"
@@ -484,7 +484,7 @@ list_changes(struct found *f)
 		describe_stop(f, stop, sizeof(stop));
 	snprintf(f->text, sizeof(f->text), "%swould create a CA, keys and "
 	    "secrets in \"%s\"\n"
-	    "%s%s%s%snothing was changed", f->look.text,
+	    "%s%s%s%s", f->look.text,
 	    f->conf.state_dir, f->packaged ?
 	    "would use the existing, unused cluster in the data directory\n" :
 	    f->replaced ? "would remove "

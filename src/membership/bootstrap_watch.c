@@ -20,7 +20,7 @@
 #include "lib/log.h"
 #include "lib/marker.h"
 #include "membership/certificate.h"
-#include "own_files.h"
+#include "membership/own_files.h"
 #include "postgres/postgres_alone.h"
 #include "takeover/adopt.h"
 

@@ -19,7 +19,6 @@
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
-#include "membership/guests.h"
 #include "net/control.h"
 #include "net/tls.h"
 
@@ -36,7 +35,7 @@
 static void
 note(struct certificate *own, const struct certificate_files *files)
 {
-	own->ssl = own->guests->ssl = files->ssl;
+	own->ssl = files->ssl;
 	own->begins_s = files->begins_s;
 	own->ends_s = files->ends_s;
 	memcpy(own->key_hash, files->key_hash, sizeof(own->key_hash));
@@ -61,7 +60,6 @@ certificate_use(struct certificate *own, const struct certificate_files *files)
 	own->uses++;
 	note(own, files);
 	peers_set_context(own->local->peers, files->ssl);
-	guests_follow(own->guests);
 	local_ask_turn(own->local, TURN_REPORT);
 }
 

@@ -402,6 +402,9 @@ secret_for(void *arg, unsigned purpose, unsigned choice)
 {
 	const struct forming *f = arg;
 
+	if (purpose == SECRET_FOR_TOKEN)
+		return joining_token_key(&f->parts->membership->joining,
+		    choice);
 	return choice == 0 && purpose == SECRET_FOR_JOINING &&
 		f->secret[0] != '\0' ?
 	    f->secret :
@@ -413,15 +416,18 @@ answer_question(void *arg, uint64_t id, unsigned purpose, const char *host,
     json_t *question)
 {
 	struct forming *f = arg;
+	struct joining *joining = &f->parts->membership->joining;
 
-	(void)purpose;
 	(void)host;
-	if (strcmp(json_text(question, "ask"), "facts") == 0) {
+	if (purpose == SECRET_FOR_TOKEN)
+		joining_relay(joining, id, "join", question);
+	else if (strcmp(json_text(question, "ask"), "facts") == 0) {
 		forming_describe_self(f);
 		peers_answer(f->peers, id, forming_answer_json(&f->own));
-	} else if (f->local->peers != NULL)
-		joining_answer(&f->parts->membership->joining, id, f->secret,
-		    question);
+	} else if (f->local->peers != NULL) {
+		json_object_set_new(question, "hash", joining_hash(f->secret));
+		joining_relay(joining, id, "admit", question);
+	}
 }
 
 /* ---- starting ---- */
@@ -474,19 +480,25 @@ forming_new(const struct control_parts *parts, const char *failoverctl,
 }
 
 void
-forming_start(struct forming *f, struct peers *peers)
+forming_listen(struct forming *f, struct peers *peers)
 {
 	static const struct secret_callbacks callbacks = { secret_for,
 		answer_question, NULL };
-	struct forming_facts *facts = &f->own.facts;
 
 	f->peers = peers;
+	peers_take_calls(peers, &callbacks, f);
+}
+
+void
+forming_start(struct forming *f)
+{
+	struct forming_facts *facts = &f->own.facts;
+
 	f->peers_json = json_array();
 	RAND_bytes((unsigned char *)&facts->agent, sizeof(facts->agent));
 	facts->agent |= 1;
 	(void)forming_look(&f->work);
 	memcpy(f->secret, f->work.secret, sizeof(f->secret));
-	peers_take_calls(peers, &callbacks, f);
 	forming_describe_self(f);
 	f->is_active = !facts->has_state || facts->record.stage != FORMING_NONE;
 	if (f->is_active)

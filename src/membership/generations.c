@@ -71,7 +71,7 @@ generations_hear(void *arg, const struct peer_hello *hello,
 	const struct store_identity *own = raftio_identity(local->raftio);
 	struct peer_refusal refusal;
 
-	if (hello->guest || hello->generation < own->generation)
+	if (hello->generation < own->generation)
 		return;
 	/* force-quorum on a copy must not stop the cluster that it was copied from. */
 	if (!callers_judge(links, hello, &refusal))

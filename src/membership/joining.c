@@ -1,7 +1,8 @@
 /*
- * joining.c - both agents' parts in joining a cluster with the join secret.
+ * joining.c - both agents' parts in joining a cluster with the join secret or
+ * a token.
  *
- * Only the hash of the secret may be sent to another agent.
+ * Only the hash of the join secret may be sent to another agent.
  */
 #include "membership/joining.h"
 
@@ -91,24 +92,36 @@ relay_answer(void *arg, json_t *line)
 		    ". If the missing members have lost their state for good, "
 		    "run "
 		    "failoverctl force-quorum on a data node that has kept its "
-		    "state. This machine then joins by itself.");
+		    "state.");
 	peers_answer(question->local->peers, question->id, line);
 	free(question);
 }
 
 void
-joining_answer(struct joining *joining, uint64_t id, const char *secret,
-    const json_t *question)
+joining_relay(struct joining *joining, uint64_t id, const char *cmd,
+    json_t *question)
 {
 	struct relayed_question *relayed = malloc(sizeof(*relayed));
-	json_t *args;
 
 	if (relayed == NULL)
 		return;
 	*relayed = (struct relayed_question){ joining->local, id };
-	args = json_deep_copy(question);
-	json_object_set_new(args, "hash", joining_hash(secret));
-	node_ask(joining->asker, NULL, "admit", args, relay_answer, relayed);
+	node_ask(joining->asker, NULL, cmd, json_incref(question), relay_answer,
+	    relayed);
+}
+
+const char *
+joining_token_key(struct joining *joining, unsigned choice)
+{
+	const struct invitation *one =
+	    &joining->local->state.invitations[choice];
+
+	static_assert(SECRET_CHOICES == INVITATIONS_MAX);
+	if (joining->local->peers == NULL ||
+	    one->until_us <= local_wall_us(joining->local))
+		return NULL;
+	text_hex(joining->token_key, one->key_hash, KEY_HASH_LEN);
+	return joining->token_key;
 }
 
 /* ---- on the machine that joins ---- */

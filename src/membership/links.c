@@ -228,10 +228,6 @@ on_accept(void *arg, const struct peer_hello *hello,
 {
 	struct links *links = arg;
 
-	if (hello->guest)
-		return links->callbacks != NULL &&
-		    links->callbacks->accepts_guest(links->arg, hello,
-			refusal->text);
 	/* A copy has an old state, and must not be sent to get a new member ID. */
 	return versions_judge(links, hello, refusal) &&
 	    callers_judge(links, hello, refusal) &&
@@ -280,10 +276,6 @@ on_up(void *arg, const struct peer_hello *hello)
 	struct local *local = links->local;
 	struct agent_link *link = links_find(local, hello->node);
 
-	if (hello->guest) {
-		links->callbacks->guest_up(links->arg, hello);
-		return;
-	}
 	if (link == NULL) {
 		if (local->link_count == MEMBERS_MAX)
 			return;

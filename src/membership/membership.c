@@ -9,12 +9,10 @@ membership_init(struct membership *m, struct server *server,
 {
 	struct local *local = server->local;
 
-	m->guests = (struct guest_links){ .local = local };
 	m->joining = (struct joining){ .local = local, .asker = &m->asker };
-	m->certificate = (struct certificate){ .local = local,
-		.coordinator = coordinator,
-		.guests = &m->guests,
-		.asker = &m->asker };
+	m->certificate = (struct certificate){
+		.local = local, .coordinator = coordinator, .asker = &m->asker
+	};
 	m->secrets = (struct held_secrets){ .local = local,
 		.certificate = &m->certificate,
 		.asker = &m->asker };
@@ -23,12 +21,6 @@ membership_init(struct membership *m, struct server *server,
 		.table = &server->origins,
 		.refused = &server->refused_from,
 		.asker = &m->asker };
-	m->clones = (struct clones){ .local = local,
-		.coordinator = coordinator,
-		.server = server,
-		.certificate = &m->certificate,
-		.asker = &m->asker,
-		.program = m->provision_program };
 	m->bootstrap = (struct bootstrap){ .local = local,
 		.server = server,
 		.provision_program = m->provision_program };
@@ -41,7 +33,6 @@ void
 membership_beat(struct membership *m)
 {
 	certificate_turn(&m->certificate);
-	guests_follow(&m->guests);
 	joining_beat(&m->joining);
 	origins_turn(&m->origins);
 	address_turn(&m->address);

@@ -1,8 +1,9 @@
 /*
  * own_files.c - the names of the files that the agent writes in state_dir.
  */
-#include "own_files.h"
+#include "membership/own_files.h"
 
+#include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -37,7 +38,23 @@ static const struct {
 	    "way_in).conf" },
 	{ OWN_STATE, MARKERS, "*" },
 	{ OWN_STATE, RESERVE_NAME, "+([0-9])|next" },
+	{ OWN_TRACES, "configuration", "*" },
+	{ OWN_TRACES, ".",
+	    "@(failoverd|postgresql).log|known_hosts|location|?(*.)lock|*.pid|"
+	    "@(control|guard).sock" },
 };
+
+bool
+own_files_include(const char *name)
+{
+	for (size_t i = 0; i < COUNT_OF(places); i++)
+		if (strcmp(places[i].directory, ".") != 0 ?
+			strcmp(places[i].directory, name) == 0 :
+			fnmatch(PATH_FORMAT("@(%s)" ENDINGS, places[i].names),
+			    name, FNM_EXTMATCH) == 0)
+			return true;
+	return false;
+}
 
 static bool
 is_named_by_key(const struct conf *conf, const char *path)

@@ -427,7 +427,6 @@ on_hello(struct link *link, const uint8_t *data, size_t len)
 		return;
 	}
 	link->hello.expired = tls_peer_expired(link->ssl);
-	link->hello.guest = tls_peer_is_guest(link->ssl);
 	link->hello.dialled = link->dialled;
 	link->hello.guessed = link->guessed;
 	host_of(link, link->hello.host, sizeof(link->hello.host));
@@ -477,7 +476,7 @@ static bool
 is_at_known_address(const struct link *link)
 {
 	return link->dialled && (!link->guessed || (link->target != NULL &&
-	    link->target->want.is_lost && !tls_peer_is_guest(link->ssl)));
+	    link->target->want.is_lost));
 }
 
 static void

@@ -20,13 +20,13 @@
 
 /* What verify() saw; hangs on the SSL. */
 struct note {
-	bool expired, guest;
+	bool expired;
 	char subject[TEXT_MAX_LEN + 1];
 	char issuer[TEXT_MAX_LEN + 1];
 	struct tls_stranger stranger;
 };
 
-void
+static void
 tls_free_data(void *parent, void *ptr, CRYPTO_EX_DATA *data, int index,
     long argl, void *argp)
 {
@@ -95,13 +95,6 @@ verify(int good, X509_STORE_CTX *store_ctx)
 		X509_STORE_CTX_set_error(store_ctx, X509_V_OK);
 		return 1;
 	}
-	if (X509_STORE_CTX_get_error(store_ctx) ==
-	    X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT &&
-	    tls_is_guest(SSL_get_SSL_CTX(ssl), cert)) {
-		note->guest = true;
-		X509_STORE_CTX_set_error(store_ctx, X509_V_OK);
-		return 1;
-	}
 	if (cert != NULL) {
 		X509_NAME_oneline(X509_get_subject_name(cert), note->subject,
 		    sizeof(note->subject));
@@ -128,14 +121,6 @@ tls_peer_expired(const SSL *ssl)
 	const struct note *note = SSL_get_ex_data(ssl, note_index());
 
 	return note != NULL && note->expired;
-}
-
-bool
-tls_peer_is_guest(const SSL *ssl)
-{
-	const struct note *note = SSL_get_ex_data(ssl, note_index());
-
-	return note != NULL && note->guest;
 }
 
 static void
@@ -208,21 +193,6 @@ tls_shake_hands(SSL *ssl, int (*side)(SSL *))
 			return true;
 	} while (errno == EINTR);
 	return false;
-}
-
-bool
-tls_certificate_was_refused(void)
-{
-	unsigned long error = ERR_peek_error();
-	int code = ERR_GET_REASON(error);
-
-	return ERR_GET_LIB(error) == ERR_LIB_SSL &&
-	    (code == SSL_R_TLSV1_ALERT_UNKNOWN_CA ||
-	    code == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED ||
-	    code == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE ||
-	    code == SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN ||
-	    code == SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE ||
-	    code == SSL_R_TLSV1_ALERT_DECRYPT_ERROR);
 }
 
 void

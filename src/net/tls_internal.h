@@ -46,15 +46,10 @@ int	tls_take_pem(BIO *bio, char text[PEM_MAX], char *errmsg);
 /* Signed by its own key, for a node of that name; life in seconds. */
 X509	*tls_self_signed(const char *node, EVP_PKEY *key, long life);
 
-/* ---- tls_guest.c ---- */
-bool	tls_is_guest(const SSL_CTX *ctx, X509 *cert);
-
 /* ---- tls_stranger.c ---- */
 /* Returns true if cert, which may be NULL, is that of an agent in some cluster. */
 bool	tls_describe_stranger(X509 *cert, struct tls_stranger *found);
 
 /* ---- tls.c ---- */
-/* OpenSSL calls this to free the data that an object of its own carries. */
-CRYPTO_EX_free tls_free_data;
 
 #endif

@@ -13,13 +13,19 @@
 #include "lib/conf.h"
 #include "lib/fail.h"
 
-#define VERSION		1u
+#define VERSION		2u
 #define SUM_LEN		4
 #define BYTES_MAX	(TOKEN_TEXT_MAX / 4 * 3)
 
 static const char prefix[] = "failoverd-";
 static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
     "abcdefghijklmnopqrstuvwxyz0123456789-_";
+
+void
+token_hash(const char *secret, uint8_t hash[KEY_HASH_LEN])
+{
+	(void)EVP_Digest(secret, strlen(secret), hash, NULL, EVP_sha256(), NULL);
+}
 
 static void
 sum_of(const uint8_t *bytes, size_t len, uint8_t sum[SUM_LEN])
@@ -87,7 +93,6 @@ format_fields(struct codec *codec, void *value)
 	codec_string(codec, token->node, sizeof(token->node));
 	codec_bool(codec, &token->witness);
 	codec_i64(codec, &token->until_s);
-	codec_bytes(codec, token->ca_hash, sizeof(token->ca_hash));
 	codec_string(codec, token->secret, sizeof(token->secret));
 	count = codec_count8(codec, &token->address_count, TOKEN_ADDRESSES_MAX);
 	for (uint32_t i = 0; i < count; i++)
@@ -183,13 +188,9 @@ token_parse(const char *text, struct token *token, char *errmsg)
 	int rc = 0;
 
 	memset(token, 0, sizeof(*token));
-	if (start == NULL && (strncmp(text, "\xff\xfe", 2) == 0 ||
-	    strncmp(text, "\xfe\xff", 2) == 0))
-		return fail(errmsg, "the token is encoded in UTF-16; save it "
-		    "as plain text");
 	if (start == NULL)
 		return fail(errmsg, "this is not a token from \"failoverctl "
-		    "invite\"");
+		    "invite\" in plain text");
 	start += sizeof(prefix) - 1;
 	len = decode_whole(start, strspn(start, digits), bytes);
 	if (len == 0)

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/backup_outcome.h"
 #include "core/mutant.h"
-#include "core/released_text.h"
 #include "owner.h"
 
 #define SEGMENT_NAME_LEN    24

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "catalog.h"
-#include "core/released_text.h"
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/marker.h"
@@ -21,7 +20,7 @@ copy_note(struct restored_copy *copy, const char *format, ...)
 	char text[ERRMSG_MAX];
 
 	SHORTEN_ARGUMENTS(text, sizeof(text), format);
-	text_append(copy->notes, sizeof(copy->notes), "; %s", text);
+	text_join(copy->notes, sizeof(copy->notes), "; ", "%s", text);
 	run_progress(copy->run, "%s", text);
 }
 
@@ -111,7 +110,7 @@ json_t *
 verb_make(struct backup_run *run)
 {
 	json_t *plan = run->request.plan;
-	char text[LSN_TEXT_MAX], message[TEXT_MAX_LEN + 1];
+	char text[LSN_TEXT_MAX];
 	struct pgbackrest repo;
 	struct restored_copy copy;
 	uint32_t parent;
@@ -132,12 +131,10 @@ verb_make(struct backup_run *run)
 		&parent, &fork, run->errmsg) != 0 ||
 	    copy_inspect(&copy) != 0)
 		return NULL;
-	shorten_format(message, sizeof(message), RESTORED_READY "%s",
-	    copy.notes);
 	return backup_result_json(&(struct backup_result){
 	    .parent = { true, parent },
 	    .fork = lsn_format(fork, text),
-	    .text = message });
+	    .text = copy.notes });
 }
 
 static int

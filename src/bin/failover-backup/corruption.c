@@ -159,7 +159,7 @@ corruption_survey(struct catalog *catalog, const char *known)
 	if (files == NULL)
 		return NULL;
 	/* The damaged backup may have expired while the node still has the page. */
-	if (released_corrupt_file(known, known_file))
+	if (outcome_corrupt_file(known, known_file))
 		json_object_set_new(files, known_file, json_true());
 	if (json_object_size(files) > 0)
 		snprintf(survey.file, sizeof(survey.file), "%s",

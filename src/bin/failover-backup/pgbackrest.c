@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "core/released_text.h"
+#include "core/backup_outcome.h"
 #include "core/texts.h"
 #include "core/typed.h"
 #include "host/postgres_setting.h"

@@ -205,7 +205,6 @@ saved_write(struct backup_run *run)
 	if (directory_clear(saved, "*", run->errmsg) != 0 ||
 	    directory_make(saved, 0700, run->errmsg) != 0)
 		return -1;
-	conf.pgbouncer_admin[0] = conf.pgbouncer_databases[0] = '\0';
 	if (save_config(run, pg->config_file, saved, "postgresql.conf", NULL) !=
 		0 ||
 	    save_rules(run, pg->user_hba_file, saved, "pg_hba.conf") != 0 ||

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "clients/pooler_console.h"
+#include "console.h"
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "haproxy_front.h"
@@ -98,24 +98,21 @@ static struct {
 	int64_t checked_ms; /* when its progress was last checked */
 } pausing;
 
-/* PgBouncer logs each login to its console, so one session is kept. */
-static struct console console = { .stays_open = true };
+static struct console console;
 
 int
 pgbouncer_ask(const struct gateway *g, const char *statement,
     int64_t timeout_ms, char *errmsg)
 {
-	static char conninfo[PATH_BUFFER_SIZE];
+	const char *conninfo =
+	    PATH_FORMAT("host=%s port=%u dbname=pgbouncer user=pgbouncer",
+		g->conf.state_dir, g->conf.port);
 
 	errmsg[0] = '\0';
-	PQclear(console.rows);
-	console.rows = NULL;
-	console.conninfo = path_format(conninfo,
-	    "host=%s port=%u dbname=pgbouncer user=pgbouncer",
-	    g->conf.state_dir, g->conf.port);
-	shorten_copy(console.statement, sizeof(console.statement), statement);
-	console_ask(&console, 1, timeout_ms, errmsg);
-	return console.done ? PQntuples(console.rows) : -1;
+	return console_ask(&console, conninfo, statement, timeout_ms, errmsg) ==
+		0 ?
+	    PQntuples(console.rows) :
+	    -1;
 }
 
 static bool

@@ -127,7 +127,7 @@ static void
 check_space(const struct job *job, struct findings *findings)
 {
 	const json_t *tablespaces = json_object_get(job->facts, "tablespaces");
-	const char *wal_dir = json_text(job->copy, "wal_dir");
+	const char *wal_dir = job->copy.wal_dir;
 	uint64_t data = bytes_of(job->facts, "data_bytes"), there;
 	uint64_t wal = bytes_of(job->facts, "wal_bytes");
 	struct places places = { 0 };
@@ -167,7 +167,7 @@ check_mappings(const struct job *job, struct findings *findings)
 
 	if (tablespaces == NULL)
 		return;
-	json_object_foreach(json_object_get(job->copy, "tablespaces"), old,
+	json_object_foreach(job->copy.tablespaces, old,
 	    new) {
 		json_array_foreach(tablespaces, i, entry)
 			if (strcmp(json_text(entry, "location"), old) == 0)

@@ -214,7 +214,7 @@ job_load(struct job *job, const json_t *request, struct findings *findings)
 					      "system_identifier", "0"),
 	    NULL, 10);
 	job->facts = facts;
-	job->copy = json_object_get(request, "copy");
+	job->copy = clone_copy_read(clone_job_read(request).copy);
 	job->now_us = json_number_of(request, "now_us");
 	job->external_ca = json_flag(facts, "external_ca");
 	job->keeps_conf = job->by_agent = json_flag(request, "by_agent");
@@ -272,8 +272,7 @@ job_tablespace(const struct job *job, const json_t *tablespace,
     char path[CONF_PATH_MAX])
 {
 	const char *location = json_text(tablespace, "location");
-	const char *mapped = json_text_or(json_object_get(job->copy,
-					      "tablespaces"),
+	const char *mapped = json_text_or(job->copy.tablespaces,
 	    location, location);
 
 	if (mapped[0] != '/' || strlen(mapped) >= CONF_PATH_MAX)

@@ -9,6 +9,7 @@
 
 #include <jansson.h>
 
+#include "clone/clone_job.h"
 #include "lib/conf.h"
 #include "lib/findings.h"
 #include "marker.h"
@@ -23,7 +24,8 @@ struct job {
 	bool keeps_conf;	/* the operator's own file, left as it is */
 	int pg_major;		/* 0 = unknown or witness */
 	uint64_t system_identifier;	/* of the cluster; 0 = unknown */
-	const json_t *facts, *copy;	/* inside the request, may be NULL */
+	const json_t *facts;		/* inside the request, may be NULL */
+	struct clone_copy copy;		/* likewise */
 	int64_t now_us;			/* the coordinator's clock; 0 = ? */
 	bool replace;
 	bool by_person;		/* no worker is at the other end */

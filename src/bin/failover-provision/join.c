@@ -3,11 +3,12 @@
  * forbidden.
  *
  * Carries the steps of join_steps.c: on this host itself, and to the
- * coordinator as a guest.  What it has put here it takes back when the node
+ * coordinator through any agent.  What it has put here it takes back when the node
  * does not become a member.
  */
 #include "join.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "join_client.h"
+#include "clone/clone_job.h"
+#include "core/texts.h"
 #include "join_steps.h"
 #include "lib/clock.h"
 #include "lib/conf.h"
@@ -25,26 +27,16 @@
 #include "message.h"
 #include "net/control.h"
 #include "net/settle.h"
-#include "target.h"
+#include "net/token.h"
 
-#define ROUND_MS	30000	/* until a coordinator must have answered */
-#define AGAIN_MS	500
 #define LOOK_MS		1000
 #define HEARD_MS	120000	/* for the cluster to take up the new agent */
 
-/* How the data come here, as for failoverctl clone-standby. */
-struct options {
-	json_t *copy;			/* clone_options.h */
-	json_t *conf;			/* keys of failoverd.conf */
-	bool replace, adopt, observe;
-};
-
 struct token_join {
 	struct token token;
-	struct options options;
-	char id[32];			/* of the job, on this host */
+	struct clone_job job;		/* owns its conf and copy */
+	char own_host[PEER_HOST_SIZE];
 	struct join_steps steps;
-	struct visit *visit;
 };
 
 static void
@@ -97,99 +89,41 @@ read_token(const char *path, struct token *token, struct problem *problem)
 
 /* ---- the cluster ---- */
 
-/* Whoever is asked may not be the coordinator, or not any more. */
+/* Asks one address of the token after the other.  request may be NULL. */
 static json_t *
-ask(struct token_join *j, json_t *args, struct problem *problem)
+ask_cluster(void *arg, json_t *request, struct problem *problem)
 {
-	const int64_t deadline = clock_now_ms() + ROUND_MS;
-	unsigned next = 0;
-	json_t *data;
-	bool moved;
+	struct token_join *j = arg;
+	json_auto_t *question = clone_job_json(&j->job);
+	char key[2 * KEY_HASH_LEN + 1];
+	uint8_t hash[KEY_HASH_LEN];
+	bool is_final = false, is_unknown = false;
+	json_t *data = NULL;
 
-	for (;;) {
-		if (j->visit == NULL)
-			j->visit = visit_open(&j->token, next, problem);
-		if (j->visit != NULL) {
-			data = visit_ask(j->visit, "join", json_copy(args),
-			    &moved, problem);
-			if (data != NULL || !moved)
-				break;
-			next = visit_number(j->visit) + 1;
-			visit_close(j->visit);
-			j->visit = NULL;
-			continue;
-		}
-		data = NULL;
-		/* Some were reached: one of them is about to be elected. */
-		if (next == 0 || clock_now_ms() > deadline)
-			break;
-		next = 0;
-		clock_pause_ms(AGAIN_MS);
+	token_hash(j->token.secret, hash);
+	text_hex(key, hash, sizeof(hash));
+	json_object_update(question, request);
+	json_object_update_new(question, json_pack("{s:s,s:s}", "node",
+	    j->token.node, "secret", j->token.secret));
+	for (unsigned i = 0; i < j->token.address_count && !is_final; i++) {
+		struct secret_call call = { .address = j->token.addresses[i],
+		    .purpose = SECRET_FOR_TOKEN, .secret = key,
+		    .answer_ms = SECRET_ANSWER_MAX_MS };
+
+		data = join_ask_cluster(&call, question, &is_final, problem);
+		is_unknown |= call.failure != SECRET_UNANSWERED;
+		memcpy(j->own_host, call.own_host, sizeof(j->own_host));
 	}
-	json_decref(args);
+	/* That says more than an address where nobody is. */
+	if (!is_final && is_unknown) {
+		problem_set(problem, TOKEN_UNKNOWN);
+		problem_hint(problem, "Run \"failoverctl invite %s\" on a member "
+		    "to get a new token.", j->token.node);
+	}
 	return data;
 }
 
-/* The job begins with it, so it says how the copy is to be made. */
-static json_t *
-ask_admission(void *arg, json_t *request, struct problem *problem)
-{
-	struct token_join *j = arg;
-	json_t *answer;
-
-	json_object_update_new(request, json_pack("{s:O,s:b,s:b,s:b}", "copy",
-	    j->options.copy, "replace", j->options.replace, "adopt",
-	    j->options.adopt, "observe", j->options.observe));
-	answer = ask(j, json_incref(request), problem);
-	visit_close(j->visit);
-	j->visit = NULL;
-	return answer;
-}
-
 /* ---- this host ---- */
-
-static json_t *
-ask_host(void *arg, json_t *request, const char *wanted, int timeout_ms,
-    struct problem *problem)
-{
-	(void)arg;
-	(void)wanted;
-	(void)timeout_ms;
-	return target_serve(request, true, problem);
-}
-
-/* What the cluster says of itself, with the keys that were given here. */
-static int
-make_request(struct token_join *j, json_t *look, struct problem *problem)
-{
-	const char *ca = json_text(look, "ca");
-	json_t *conf = json_object_get(look, "conf");
-	json_t *facts = json_object_get(look, "facts");
-
-	if (visit_check(j->visit, ca, problem) != 0) {
-		problem_hint(problem, "Another server is answering at the "
-		    "cluster's address, or the cluster's CA has changed; "
-		    "create a new token with \"failoverctl invite\".");
-		return -1;
-	}
-	if (!json_is_object(conf) || !json_is_object(facts))
-		return problem_set(problem, "the response from the cluster is "
-		    "incomplete");
-	/* A coordinator of before would adopt it instead. */
-	if (j->options.observe && json_object_get(facts, "observe") == NULL)
-		return problem_set(problem, "the cluster's failoverd is too "
-		    "old to support --observe");
-	json_object_update(conf, j->options.conf);
-	json_object_set_new(facts, "replace",
-	    json_boolean(j->options.replace));
-	json_object_set_new(facts, "adopt", json_boolean(j->options.adopt));
-	json_object_set_new(facts, "observe", json_boolean(j->options.observe));
-	j->steps.job = json_pack("{s:s,s:s,s:s,s:O,s:O,s:O}", "job", j->id,
-	    "host", visit_own_host(j->visit), "ca", ca, "conf", conf, "facts",
-	    facts, "copy", j->options.copy);
-	return j->steps.job != NULL ? 0 : problem_set(problem, "the response "
-	    "from the cluster is incomplete");
-}
 
 static void
 take_back(struct token_join *j)
@@ -295,18 +229,19 @@ pause_between_polls(void *run_dir, int64_t ms)
 static int
 join_cluster(struct token_join *j, struct problem *problem)
 {
-	json_t *look = ask(j, json_pack("{s:O,s:b}", "copy", j->options.copy,
-	    "observe", j->options.observe), problem), *checked;
+	json_t *checked;
 	struct settle settle = { .begun_ms = clock_now_ms(), .ask = ask_status,
 		.pause = pause_between_polls, .say = say };
 	char run_dir[CONF_PATH_MAX];
 	int rc;
 
-	if (look == NULL)
+	if ((j->steps.job = ask_cluster(j, NULL, problem)) == NULL)
 		return -1;
-	rc = make_request(j, look, problem);
-	json_decref(look);
-	if (rc != 0 || (checked = join_check(&j->steps, problem)) == NULL)
+	json_object_update(json_object_get(j->steps.job, "conf"), j->job.conf);
+	json_object_update_new(j->steps.job, json_pack("{s:o,s:s,s:O}", "job",
+	    json_sprintf("token-%lld", (long long)j->token.until_s), "host",
+	    j->own_host, "copy", j->job.copy));
+	if ((checked = join_check(&j->steps, problem)) == NULL)
 		return -1;
 	snprintf(run_dir, sizeof(run_dir), "%s", json_text(checked, "run_dir"));
 	rc = join_install(&j->steps, checked, problem) != 0 ? -1 :
@@ -336,58 +271,57 @@ add_pair(json_t *object, const char *text)
 
 /* An option with its value; -1: there is none of that name. */
 static int
-add_option(struct options *options, const char *name, const char *value)
+add_option(struct clone_job *job, struct clone_copy *copy, const char *name,
+    const char *value)
 {
-	static const struct { const char *name, *key; } texts[] = {
-		{ "--wal-dir", "wal_dir" }, { "--source", "source" },
-		{ "--max-rate", "max_rate" }, { "--compress", "compress" },
-	};
-	json_t *tablespaces;
-
-	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
-		if (strcmp(name, texts[i].name) == 0)
-			return json_object_set_new(options->copy,
-			    texts[i].key, json_string(value));
-	if (strcmp(name, "--adopt") == 0 || strcmp(name, "--observe") == 0) {
-		options->adopt = true;
-		options->observe = options->observe || name[2] == 'o';
-		return json_object_set_new(options->conf,
-		    "postgresql.data_dir", json_string(value));
-	}
-	if (strcmp(name, "--tablespace-mapping") != 0)
+	if (strcmp(name, "--wal-dir") == 0)
+		copy->wal_dir = value;
+	else if (strcmp(name, "--source") == 0)
+		copy->source = value;
+	else if (strcmp(name, "--max-rate") == 0)
+		copy->max_rate = value;
+	else if (strcmp(name, "--compress") == 0)
+		copy->compress = value;
+	else if (strcmp(name, "--tablespace-mapping") == 0) {
+		if (copy->tablespaces == NULL)
+			copy->tablespaces = json_object();
+		return add_pair(copy->tablespaces, value);
+	} else if (strcmp(name, "--adopt") == 0 ||
+	    strcmp(name, "--observe") == 0) {
+		job->adopt = true;
+		job->observe |= name[2] == 'o';
+		return json_object_set_new(job->conf, "postgresql.data_dir",
+		    json_string(value));
+	} else
 		return -1;
-	tablespaces = json_object_get(options->copy, "tablespaces");
-	if (tablespaces == NULL) {
-		tablespaces = json_object();
-		json_object_set_new(options->copy, "tablespaces",
-		    tablespaces);
-	}
-	return add_pair(tablespaces, value);
+	return 0;
 }
 
 static int
-read_words(struct options *options, char *const words[])
+read_words(struct clone_job *job, char *const words[])
 {
-	options->copy = json_object();
-	options->conf = json_object();
-	for (; *words != NULL; words++) {
+	struct clone_copy copy = { 0 };
+	int rc = 0;
+
+	job->conf = json_object();
+	for (; rc == 0 && *words != NULL; words++) {
 		if (strcmp(*words, "--verify") == 0)
-			json_object_set_new(options->copy, "verify",
-			    json_true());
+			copy.verify = true;
 		else if (strcmp(*words, "--replace") == 0)
-			options->replace = true;
-		else if (strncmp(*words, "--", 2) != 0) {
-			if (add_pair(options->conf, *words) != 0)
-				return -1;
-		} else if (words[1] == NULL || add_option(options, *words,
-		    words[1]) != 0)
-			return -1;
+			job->replace = true;
+		else if (strncmp(*words, "--", 2) != 0)
+			rc = add_pair(job->conf, *words);
+		else if (words[1] == NULL ||
+		    add_option(job, &copy, words[0], words[1]) != 0)
+			rc = -1;
 		else
 			words++;
 	}
+	job->copy = clone_copy_json(&copy);
+	json_decref(copy.tablespaces);
 	/* What is adopted is not copied. */
-	return options->adopt && (options->replace ||
-	    json_object_size(options->copy) > 0) ? -1 : 0;
+	return job->adopt && (job->replace || json_object_size(job->copy) > 0) ?
+	    -1 : rc;
 }
 
 int
@@ -400,28 +334,24 @@ join_run(const char *token_file, char *const words[])
 	if (j == NULL)
 		return 1;
 	umask(077);
-	j->steps = (struct join_steps){ .ask_host = ask_host,
-		.ask_admission = ask_admission, .progress = say, .arg = j };
-	if (read_words(&j->options, words) != 0)
+	signal(SIGPIPE, SIG_IGN);
+	j->steps = (struct join_steps){ .ask_admission = ask_cluster,
+		.progress = say, .arg = j };
+	if (read_words(&j->job, words) != 0)
 		rc = EXIT_USAGE_ERROR;
 	else if (read_token(token_file, &j->token, &problem) != 0) {
 		rc = fail_with(&problem);
+	} else if (join_cluster(j, &problem) == 0) {
+		printf("%s is a member of cluster %s\n", j->token.node,
+		    j->token.cluster);
+		rc = 0;
 	} else {
-		snprintf(j->id, sizeof(j->id), "token-%lld",
-		    (long long)j->token.until_s);
-		if (join_cluster(j, &problem) == 0) {
-			printf("%s is a member of cluster %s\n",
-			    j->token.node, j->token.cluster);
-			rc = 0;
-		} else {
-			fail_with(&problem);
-			take_back(j);
-		}
+		fail_with(&problem);
+		take_back(j);
 	}
-	visit_close(j->visit);
 	json_decref(j->steps.job);
-	json_decref(j->options.copy);
-	json_decref(j->options.conf);
+	json_decref(j->job.copy);
+	json_decref(j->job.conf);
 	explicit_bzero(j, sizeof(*j));
 	free(j);
 	return rc;

@@ -16,11 +16,9 @@
 #include "join_steps.h"
 #include "lib/json_text.h"
 #include "lib/marker.h"
-#include "net/control.h"
 #include "net/secret_call.h"
 #include "postgres/control_file.h"
 #include "postgres/since_initdb.h"
-#include "target.h"
 
 #define REQUEST_MS 10000
 
@@ -43,29 +41,11 @@ static json_t *
 ask_cluster(void *arg, json_t *request, struct problem *problem)
 {
 	struct secret_attempt *attempt = arg;
-	json_t *line, *data = NULL;
+	bool is_final;
 
 	json_object_update(attempt->question, request);
-	line = secret_call(&attempt->call, attempt->question);
-	if (json_number_of(line, "exit") == EXIT_DONE)
-		data = json_incref(json_object_get(line, "data"));
-	if (data == NULL) {
-		problem_set(problem, "%s",
-		    json_text_or(line, "text", attempt->call.errmsg));
-		problem_hint(problem, "%s", json_text(line, "hint"));
-	}
-	json_decref(line);
-	return data;
-}
-
-static json_t *
-ask_host(void *arg, json_t *request, const char *wanted, int timeout_ms,
-    struct problem *problem)
-{
-	(void)arg;
-	(void)wanted;
-	(void)timeout_ms;
-	return target_serve(request, true, problem);
+	return join_ask_cluster(&attempt->call, attempt->question, &is_final,
+	    problem);
 }
 
 static json_t *
@@ -97,7 +77,6 @@ install(struct secret_attempt *attempt, const struct conf *conf, json_t *job,
 	static const char *const leftovers[] = { "tls/node.key", "tls/node.csr",
 		"tls/ca.crt", MARKERS "/" MARKER_PROVISION };
 	struct join_steps steps = { .job = job,
-		.ask_host = ask_host,
 		.ask_admission = ask_cluster,
 		.progress = add_note,
 		.arg = attempt };

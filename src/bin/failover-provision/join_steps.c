@@ -13,6 +13,7 @@
 #include "lib/clock.h"
 #include "lib/json_text.h"
 #include "lib/stop_point.h"
+#include "net/control.h"
 #include "target.h"
 
 #define CHECK_MS   60000
@@ -41,6 +42,8 @@ run_on_host(struct join_steps *steps, const char *op, const char *wanted,
 	json_object_set_new(steps->job, "op", json_string(op));
 	json_object_set_new(steps->job, "now_us",
 	    json_integer(clock_wall_us()));
+	if (steps->ask_host == NULL)
+		return target_serve(steps->job, true, problem);
 	return steps->ask_host(steps->arg, steps->job, wanted, timeout_ms,
 	    problem);
 }
@@ -55,6 +58,23 @@ static const char *
 state_dir_of(const struct join_steps *steps)
 {
 	return json_text(json_object_get(steps->job, "conf"), "state_dir");
+}
+
+json_t *
+join_ask_cluster(struct secret_call *call, const json_t *question,
+    bool *is_final, struct problem *problem)
+{
+	json_auto_t *line = secret_call(call, question);
+	const json_int_t status = json_number_of(line, "exit");
+
+	*is_final = line != NULL && status != EXIT_CANNOT_TELL;
+	if (status == EXIT_DONE && json_object_get(line, "data") != NULL)
+		return json_incref(json_object_get(line, "data"));
+	problem_set(problem, "%s", json_text_or(line, "text", call->errmsg));
+	problem_hint(problem, "%s", json_text(line, "hint"));
+	text_clean(problem->text);
+	text_clean(problem->hint);
+	return NULL;
 }
 
 json_t *

@@ -8,6 +8,7 @@
 #define FAILOVERD_PROVISION_JOIN_STEPS_H
 
 #include "message.h"
+#include "net/secret_call.h"
 
 struct join_steps {
 	json_t *job; /* description of the job; see provision.h */
@@ -16,7 +17,7 @@ struct join_steps {
 	 * expects an answer of type "wanted".  ask_admission sends the
 	 * coordinator the request described in admission.h and expects
 	 * {"cert"}.  Both return the answer, which the caller owns, or NULL
-	 * with problem set.
+	 * with problem set.  Without ask_host, this is the new host.
 	 */
 	json_t *(*ask_host)(void *arg, json_t *request, const char *wanted,
 	    int timeout_ms, struct problem *problem);
@@ -30,6 +31,12 @@ struct join_steps {
 	bool touched;
 };
 
+/*
+ * Asks the agent of call.  Returns the data of its answer, which the caller owns, or
+ * NULL with problem set.  *is_final tells a refusal from the lack of an answer.
+ */
+json_t *join_ask_cluster(struct secret_call *call, const json_t *question,
+    bool *is_final, struct problem *problem);
 /*
  * Checks the host without changing it.  Returns the "checked" answer (see
  * target.h), which the caller owns, or NULL with problem set.

@@ -8,7 +8,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,33 +15,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/texts.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/marker.h"
+#include "membership/own_files.h"
 
 #define LOCK_MS		45000	/* longer than the start of an agent */
 #define LOCK_LOOK_MS	50
-
-/*
- * What a running agent makes in its own directories.  Files only; a name
- * that stood there before the job is never touched.  Divergent WAL is kept.
- */
-static const char *const agent_files[] = {
-	"state.[0-9]*", "incarnation*", "failoverd.log", "postgresql.log",
-	"events.log*", "pg_hba.conf*", "pg_ident.conf*", "owned.conf*",
-	"known_hosts", "kill_time*", "wal_position*", "outages*",
-	"last_service", "alarm.json*", "member_hosts*", "server.pem*",
-	"server_ca.crt*", "collations*",
-	"*.lock", "lock", "*.pid", "control.sock", "guard.sock",
-	"location", "location.tmp"
-};
-
-/* Directories of the agent whose files go, and then they. */
-static const char *const agent_dirs[] = { "secrets", "tls", "markers",
-	"reserve", "configuration" };
 
 static int
 write_file(const char *path, const char *text, struct problem *problem)
@@ -365,26 +346,9 @@ marker_write_file(struct marker *marker, const char *path, const char *text,
 static bool
 was_before(const struct marker *marker, const char *key, const char *name)
 {
-	const json_t *entry;
-	size_t i;
+	json_auto_t *text = json_string(name);
 
-	json_array_foreach(json_object_get(marker->content, key), i, entry) {
-		const char *text = json_string_value(entry);
-
-		if (text != NULL && strcmp(text, name) == 0)
-			return true;
-	}
-	return false;
-}
-
-static bool
-is_agent_file(const char *name)
-{
-	for (size_t i = 0; i < COUNT_OF(agent_files); i++) {
-		if (fnmatch(agent_files[i], name, 0) == 0)
-			return true;
-	}
-	return false;
+	return json_contains(json_object_get(marker->content, key), text);
 }
 
 /* Every file in one directory of the agent's, then the directory. */
@@ -410,17 +374,13 @@ remove_agent_files(const struct marker *marker, const char *dir,
 
 		if (was_before(marker, before, name))
 			continue;
-		if (is_agent_file(name))
-			unlink(path);
+		if (own_files_include(name) && unlink(path) != 0)
+			remove_flat(path, marker->path);
 		if (strcmp(name, "backup") == 0 &&
 		    strcmp(dir, marker->run_dir) == 0 &&
 		    strcmp(dir, marker->state_dir) != 0) {
 			(void)entry_remove(PATH_JOIN(path, "scratch"), NULL);
 			remove_flat(path, marker->path);
-		}
-		for (size_t k = 0; k < COUNT_OF(agent_dirs); k++) {
-			if (strcmp(name, agent_dirs[k]) == 0)
-				remove_flat(path, marker->path);
 		}
 	}
 }

@@ -6,6 +6,8 @@
  */
 #include "ssh.h"
 
+#include "clone/clone_job.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -37,7 +39,7 @@
 #define STDERR_MAX	1024
 
 struct ssh {
-	const struct ssh_destination *to;
+	struct ssh_destination *to;
 	int fd;
 	LIBSSH2_SESSION *session;
 	LIBSSH2_CHANNEL *channel;
@@ -55,12 +57,6 @@ const char *
 ssh_host_line(const struct ssh *ssh)
 {
 	return ssh->line;
-}
-
-const char *
-ssh_host_fingerprint(const struct ssh *ssh)
-{
-	return ssh->fingerprint;
 }
 
 const char *
@@ -389,19 +385,14 @@ refuse_unknown(const struct ssh *ssh, enum hostkey_verdict verdict,
 		    which->type);
 	/* Short enough for what the cluster remembers of a job. */
 	problem_set(problem, "unknown host \"%s\"%s: it shows the %s key %s; "
-	    "if this key is correct, run \"%s --accept-host-key %s\"%s",
-	    to->host,
-	    port, ssh->type, ssh->fingerprint, to->command, ssh->fingerprint,
-	    note);
+	    "if this key is correct, add --accept-host-key %s%s", to->host,
+	    port, ssh->type, ssh->fingerprint, ssh->fingerprint, note);
 	return problem_hint(problem, "Compare the fingerprint first: run "
 	    "\"ssh-keygen -lf %s\" on the host, or \"ssh-keyscan -p %d %s | "
 	    "ssh-keygen -lf -\" on a machine with a trusted network path to "
 	    "the host.",
 	    path, to->port, to->host);
 }
-
-/* This text stands in place of a file name for a key that is in no file. */
-#define SAVED_ENTRY	"the known_hosts entry saved by this job"
 
 static int
 refuse_changed(const struct ssh *ssh, const struct hostkey_entry *which,
@@ -420,17 +411,10 @@ refuse_changed(const struct ssh *ssh, const struct hostkey_entry *which,
 	    "intercepting this connection, so nothing was sent", to->host,
 	    to->port, ssh->type, ssh->fingerprint, which->file, which->line,
 	    old);
-	if (strcmp(which->file, SAVED_ENTRY) == 0)
-		return problem_hint(problem, "The key changed while this job "
-		    "was running. Only if the host was reinstalled: verify the "
-		    "fingerprint with \"ssh-keygen -lf\" on its console, then "
-		    "run \"%s --accept-host-key %s\".", to->command,
-		    ssh->fingerprint);
 	return problem_hint(problem, "Only if the host was reinstalled: verify "
 	    "the fingerprint with \"ssh-keygen -lf\" on its console, remove "
-	    "the old line with \"ssh-keygen -f %s -R '%s'\", then run \"%s "
-	    "--accept-host-key %s\".", which->file, name, to->command,
-	    ssh->fingerprint);
+	    "the old line with \"ssh-keygen -f %s -R '%s'\", and add "
+	    "--accept-host-key %s.", which->file, name, ssh->fingerprint);
 }
 
 /* 0 known or accepted, 1 not this key but maybe one of another type. */
@@ -475,11 +459,14 @@ judge_host_key(struct ssh *ssh, struct problem *problem)
 			    "--accept-host-key", which->file, which->line);
 		return 0;
 	}
-	if (verdict == HOSTKEY_CHANGED) {
+	if (to->accept_host_key[0] == '\0')
+		ssh->to->refused_key = MESSAGE_JSON_OF(refused_key,
+		    .key_type = ssh->type, .fingerprint = ssh->fingerprint,
+		    .has_changed = verdict == HOSTKEY_CHANGED);
+	if (verdict == HOSTKEY_CHANGED)
 		refuse_changed(ssh, which, problem);
-		return to->accept_host_key[0] != '\0' ? 1 : -1;
-	}
-	refuse_unknown(ssh, verdict, which, problem);
+	else
+		refuse_unknown(ssh, verdict, which, problem);
 	return to->accept_host_key[0] != '\0' ? 1 : -1;
 }
 
@@ -490,9 +477,6 @@ read_known_hosts(struct ssh *ssh, struct problem *problem)
 	char errmsg[ERRMSG_MAX];
 
 	hostkey_list_init(&ssh->known, to->host, to->port);
-	if (to->known_host_line[0] != '\0')
-		hostkey_list_add(&ssh->known, to->known_host_line,
-		    SAVED_ENTRY, 1);
 	for (unsigned i = 0; i < to->known_hosts_count; i++) {
 		if (hostkey_list_read(&ssh->known, to->known_hosts[i],
 		    errmsg) != 0) {
@@ -668,7 +652,7 @@ log_in(struct ssh *ssh, struct problem *problem)
 }
 
 struct ssh *
-ssh_open(const struct ssh_destination *destination, struct problem *problem)
+ssh_open(struct ssh_destination *destination, struct problem *problem)
 {
 	struct ssh *ssh;
 

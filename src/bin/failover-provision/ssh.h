@@ -24,9 +24,8 @@ struct ssh_destination {
 	char user[64];
 	char key_file[CONF_PATH_MAX];	/* private; FILE.pub beside it */
 	char cluster[NAME_MAX_LEN + 1];	/* for the authorized_keys line */
-	char command[192];	/* "failoverctl clone-standby n2 --name n2" */
 	char accept_host_key[128];	/* "" = none */
-	char known_host_line[HOSTKEY_LINE_MAX];	/* "" = none */
+	json_t *refused_key;	/* ssh_open() may set it; see clone_job.h */
 	unsigned known_hosts_count;
 	char known_hosts[SSH_KNOWN_HOSTS_MAX][CONF_PATH_MAX];
 };
@@ -37,13 +36,12 @@ struct ssh;
  * Connects, judges the host key, logs in.  NULL with problem, whose hint
  * names the command to run.  The caller closes it with ssh_close().
  */
-struct ssh *ssh_open(const struct ssh_destination *destination,
+struct ssh *ssh_open(struct ssh_destination *destination,
 	    struct problem *problem);
 void	ssh_close(struct ssh *ssh);
 
-/* The key the host has shown: a known_hosts line and its fingerprint. */
+/* The key the host has shown: a known_hosts line. */
 const char *ssh_host_line(const struct ssh *ssh);
-const char *ssh_host_fingerprint(const struct ssh *ssh);
 /* What should be said although the key was accepted; "" = nothing. */
 const char *ssh_warning(const struct ssh *ssh);
 

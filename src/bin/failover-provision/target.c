@@ -351,7 +351,7 @@ install_tls(struct job *job, const char *cert, struct problem *problem)
 static int
 make_places(struct job *job, struct problem *problem)
 {
-	const char *wal_dir = json_text(job->copy, "wal_dir");
+	const char *wal_dir = job->copy.wal_dir;
 	char path[CONF_PATH_MAX], places[PLACES_SIZE] = "";
 	const json_t *entry;
 	size_t i;

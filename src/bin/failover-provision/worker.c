@@ -84,20 +84,6 @@ is_plain_host(const char *host)
 	    ".:_%-") == strlen(host);
 }
 
-/* A node without PostgreSQL: neither a version nor a key of it is given. */
-static bool
-is_witness(const json_t *job)
-{
-	const json_t *facts = json_object_get(job, "facts"), *value;
-	const char *key;
-
-	json_object_foreach(json_object_get(job, "conf"), key, value) {
-		if (strncmp(key, "postgresql.", 11) == 0)
-			return false;
-	}
-	return json_number_of(facts, "pg_major") == 0;
-}
-
 static int
 read_destination(struct worker *worker, struct problem *problem)
 {
@@ -107,8 +93,6 @@ read_destination(struct worker *worker, struct problem *problem)
 	struct ssh_destination *to = &worker->to;
 	json_int_t port = json_number_of(job, "port");
 	const char *node = json_text(conf, "node");
-	char at[16] = "";
-	bool named;
 	size_t i;
 
 	if (copy_key(job, "host", to->host, sizeof(to->host), "",
@@ -120,9 +104,7 @@ read_destination(struct worker *worker, struct problem *problem)
 	    copy_key(conf, "cluster", to->cluster, sizeof(to->cluster), "",
 	    problem) != 0 ||
 	    copy_key(job, "accept_host_key", to->accept_host_key,
-	    sizeof(to->accept_host_key), "", problem) != 0 ||
-	    copy_key(job, "known_host_line", to->known_host_line,
-	    sizeof(to->known_host_line), "", problem) != 0)
+	    sizeof(to->accept_host_key), "", problem) != 0)
 		return -1;
 	to->port = port == 0 ? 22 : (int)port;
 	if (!is_plain_host(to->host) || port < 0 || port > 65535)
@@ -144,13 +126,6 @@ read_destination(struct worker *worker, struct problem *problem)
 		strcpy(to->known_hosts[i], file);
 		to->known_hosts_count = (unsigned)i + 1;
 	}
-	if (to->port != 22)
-		snprintf(at, sizeof(at), ":%d", to->port);
-	named = strcmp(to->user, "postgres") != 0;
-	snprintf(to->command, sizeof(to->command), "failoverctl %s %.32s%s"
-	    "%.60s%s --name %.31s", is_witness(job) ? "add-witness" :
-	    "clone-standby", named ? to->user : "", named ? "@" : "",
-	    to->host, at, node);
 	return 0;
 }
 
@@ -353,6 +328,7 @@ give_up(struct worker *worker, struct problem *problem)
 	message = json_pack("{s:s, s:o, s:b}", "type", "error", "text",
 	    control_text(problem->text), "changed", worker->undoing ||
 	    worker->steps.resumed || worker->steps.touched);
+	json_object_set_new(message, "refused_key", worker->to.refused_key);
 	if (problem->hint[0] != '\0')
 		json_object_set_new(message, "hint",
 		    json_string(problem->hint));
@@ -372,8 +348,7 @@ ask_admission(void *arg, json_t *request, struct problem *problem)
 	char *line;
 	int rc;
 
-	json_object_update_new(request, json_pack("{s:s, s:s}", "type", "sign",
-	    "known_host_line", ssh_host_line(worker->ssh)));
+	json_object_set_new(request, "type", json_string("sign"));
 	tell(json_incref(request));
 	rc = message_read_line(STDIN_FILENO, &worker->input, SIGN_MS, &line,
 	    problem);
@@ -457,9 +432,6 @@ run_job(struct worker *worker, const char *op, struct problem *problem)
 	progress(text);
 	if (open_target(worker, problem) != 0)
 		return give_up(worker, problem);
-	tell(json_pack("{s:s, s:s, s:s}", "type", "host_key", "line",
-	    ssh_host_line(worker->ssh), "fingerprint",
-	    ssh_host_fingerprint(worker->ssh)));
 	if (ssh_warning(worker->ssh)[0] != '\0')
 		warn(ssh_warning(worker->ssh), "Check the entries for this "
 		    "host in the known_hosts file.");

@@ -17,7 +17,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/released_text.h"
 #include "core/typed.h"
 #include "interrupt.h"
 #include "lib/clock.h"
@@ -456,17 +455,13 @@ cli_preview(struct cli *cli, const char *cmd, json_t *args,
     struct answer *answer)
 {
 	struct table_style style = cli_style(cli, stderr);
-	char *text;
 
 	json_object_set_new(args, "dry_run", json_true());
+	json_object_set_new(args, "preview", json_true());
 	if (cli_call(cli, cmd, args, NULL, answer) != EXIT_DONE)
 		return -1;
-	/* Drop a final "nothing was changed": a change may follow. */
-	text = strndup(answer_text(answer),
-	    released_plan_length(answer_text(answer)));
-	if (text != NULL && text[0] != '\0')
-		cli_say(stderr, text);
-	free(text);
+	if (answer_text(answer)[0] != '\0')
+		cli_say(stderr, answer_text(answer));
 	table_trace(stderr, json_object_get(answer_data(answer), "trace"), 2,
 	    &style);
 	answer_clear(answer);

@@ -32,7 +32,7 @@
 
 /*
  * What the turn calls of the things that only a real host has: commands, HTTP,
- * checks, poolers, secrets, the workers that bring up new hosts.  failoverd's
+ * checks, gateways, secrets, the workers that bring up new hosts.  failoverd's
  * are in services.c, the simulator has few.
  */
 struct agent_services {

@@ -23,6 +23,7 @@
 #include "host/launch.h"
 #include "host/service.h"
 #include "lib/conf.h"
+#include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "lib/owner.h"
@@ -117,6 +118,13 @@ check_input(const struct conf *conf, bool only_checks, char *errmsg)
 
 	if (only_checks)
 		(void)owner_assume_agent(conf->state_dir);
+	/* The agent that still serves the pool must not be replaced. */
+	if (conf->names_pgbouncer) {
+		fail(errmsg, CONF_PGBOUNCER_GONE ". " CONF_PGBOUNCER_HINT);
+		if (only_checks)
+			return -1;
+		warn_at_start(errmsg);
+	}
 	/* Released set-ups have readable secrets, and must keep running. */
 	if (secret_files_check(conf, user == (uid_t)-1 ? 0 : user, errmsg,
 	    NULL) != 0)

@@ -14,7 +14,6 @@
 
 #include "backup/backups.h"
 #include "clients/gateways.h"
-#include "clients/pooler.h"
 #include "control/control_server.h"
 #include "execute/hooks.h"
 #include "execute/logical_watch.h"
@@ -105,7 +104,6 @@ act(struct agent_services *table)
 	struct agent *agent = &services->agent;
 
 	follow_http(services);
-	pooler_turn(&services->pooler);
 	gateways_turn(services->parts.gateways);
 	backups_turn(services->backups);
 	start_proofs_turn(services);
@@ -130,7 +128,6 @@ fill_report(struct agent_services *table, struct report *report)
 
 	memcpy(report->agent_version, services->version,
 	    sizeof(report->agent_version));
-	pooler_fill_report(&services->pooler, report);
 	gateways_fill_report(services->parts.gateways, report);
 	http_fill_report(services->http, report);
 	peer_list_fill_report(&services->agent.local, &report->more.addresses);
@@ -156,19 +153,15 @@ fill_report(struct agent_services *table, struct report *report)
 static void
 lead_clones(struct agent_services *table)
 {
-	clone_worker_turn(&services_of(table)->membership.clones);
+	clones_turn(&services_of(table)->clones);
 }
 
 static void
 retire(struct agent_services *table)
 {
-	clone_worker_retire(&services_of(table)->membership.clones);
+	clones_retire(&services_of(table)->clones);
 }
 
-/*
- * Updates the accepted join tokens right after each applied entry, because the
- * host that was given a token may already be connecting.
- */
 static void
 applied(struct agent_services *table, const struct raft_entry *entry,
     uint64_t index)
@@ -177,7 +170,6 @@ applied(struct agent_services *table, const struct raft_entry *entry,
 
 	(void)entry;
 	(void)index;
-	guests_follow(&services->membership.guests);
 	event_log_follow(&services->events, &services->agent.local);
 }
 
@@ -205,24 +197,7 @@ link_down(void *arg, const char *node)
 {
 	struct services *services = services_of_agent(arg);
 
-	guests_down(&services->membership.guests, node);
 	control_link_down(services->control, node);
-}
-
-static bool
-accepts_guest(void *arg, const struct peer_hello *hello, char *errmsg)
-{
-	struct services *services = services_of_agent(arg);
-
-	return guests_accept(&services->membership.guests, hello, errmsg);
-}
-
-static void
-guest_up(void *arg, const struct peer_hello *hello)
-{
-	struct services *services = services_of_agent(arg);
-
-	guests_up(&services->membership.guests, hello);
 }
 
 static bool
@@ -260,6 +235,7 @@ listen_to_peers(struct services *services, SSL_CTX *ctx, char *errmsg)
 	if (services->port == NULL)
 		return -1;
 	gateways_listen(services->parts.gateways, services->port);
+	forming_listen(services->parts.forming, services->port);
 	return 0;
 }
 
@@ -276,7 +252,7 @@ start_forming(struct services *services, char *errmsg)
 	}
 	if (services->port == NULL)
 		return -1;
-	forming_start(services->parts.forming, services->port);
+	forming_start(services->parts.forming);
 	return 0;
 }
 
@@ -357,8 +333,7 @@ end_at(void *arg, monotime_t when)
 static void
 wire_membership(struct services *services)
 {
-	static const struct links_callbacks links = { link_down, accepts_guest,
-		guest_up };
+	static const struct links_callbacks links = { link_down };
 	static const struct welcomer_callbacks welcomer = { has_secrets_for,
 		send_secrets };
 	struct agent *agent = &services->agent;
@@ -372,6 +347,9 @@ wire_membership(struct services *services)
 	services->membership.bootstrap.founded = founded;
 	services->membership.bootstrap.end_at = end_at;
 	services->membership.bootstrap.arg = services;
+	services->clones.server = &agent->server;
+	services->clones.coordinator = &agent->coordinator;
+	services->clones.membership = &services->membership;
 }
 
 /* ---- callbacks for src/control ---- */
@@ -426,7 +404,6 @@ wire_control(struct services *services, struct control_parts *parts)
 	services->pages.asker = &services->membership.asker;
 	services->checker = checker_new(&agent->server,
 	    &services->membership.asker, &services->calls);
-	services->pooler.checker = services->checker;
 	services->backups = backups_new(&agent->server,
 	    &services->membership.asker, agent->server.backup_program);
 	*parts = (struct control_parts){ .local = &agent->local,
@@ -437,6 +414,7 @@ wire_control(struct services *services, struct control_parts *parts)
 		.pages = &services->pages,
 		.coordinator = &agent->coordinator,
 		.membership = &services->membership,
+		.clones = &services->clones,
 		.checker = services->checker,
 		.virtual_ip = &services->virtual_ip,
 		.backups = services->backups,
@@ -500,7 +478,6 @@ services_start(struct services *services, const struct conf *conf,
 	agent->server.proofs.every_ms = every_ms != NULL ? atol(every_ms) : 0;
 #endif
 	wire_membership(services);
-	services->pooler.local = &agent->local;
 	if (wire_control(services, &services->parts) != 0)
 		return fail(errmsg, "out of memory");
 	bootstrap_forget(conf);

@@ -6,7 +6,7 @@
 #define FAILOVERD_SERVICES_H
 
 #include "agent.h"
-#include "clients/pooler.h"
+#include "clone/clones.h"
 #include "control/control_server.h"
 #include "control/virtual_ip.h"
 #include "execute/configuration_keeper.h"
@@ -50,7 +50,7 @@ struct services {
 	struct peers *port;
 	struct http *http;
 	struct ui *ui;
-	struct pooler pooler;
+	struct clones clones;
 	char version[VERSION_MAX_LEN + 1]; /* as the reports name it */
 	/* shutdown state; NULL until startup is complete */
 	struct leave *leave;

@@ -25,7 +25,6 @@
 #include "lib/log.h"
 #include "lib/secret.h"
 #include "net/control.h"
-#include "clients/pooler.h"
 #include "lib/child.h"
 #include "services.h"
 
@@ -37,7 +36,6 @@
 #define STANDBY_DEADLINE_MS	15000	/* of the first standby after a promotion */
 #define ASK_AGAIN_MS		1000
 #define SET_DEADLINE_MS		5000	/* to leave the synchronous set */
-#define POOLER_DEADLINE_MS	5000	/* to lead PgBouncers on */
 #define TRANSFER_DEADLINE_MS	1000	/* of the coordinator's office */
 #define STOP_DEADLINE_MS	60000	/* of PostgreSQL */
 #define IDLE_DEADLINE_MS	10000	/* for a step under way */
@@ -331,10 +329,6 @@ look_at_stop(struct leave *leave)
 		leave->passed_on = true;
 		links_hand_over(&agent->local);
 	}
-	/* Clients of a PgBouncer that stays paused would wait for ever. */
-	if (down && !pooler_let_go(&leave->services->pooler) &&
-	    !is_late(leave, POOLER_DEADLINE_MS))
-		return;
 	/* The release and the last report must be on their way. */
 	if (down && !agent->say_at_once) {
 		if ((agent->lease.holder.epoch == 0 || !agent->server.armed) &&

@@ -7,12 +7,13 @@
 #include <string.h>
 
 #include "../control_internal.h"
+#include "clone/admission.h"
+#include "clone/clone_facts.h"
+#include "clone/clones.h"
 #include "core/admit_rule.h"
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "lib/secret.h"
-#include "membership/admission.h"
-#include "membership/clone_facts.h"
 #include "membership/links.h"
 
 #define NEW_SECRET_HINT                                                        \
@@ -172,8 +173,7 @@ tell_facts(void *arg, const json_t *facts)
 	if (request_release(r))
 		return;
 	if (facts != NULL || job.witness || has_data)
-		data = clone_worker_describe(&r->membership->clones, &job, NULL,
-		    facts, errmsg);
+		data = clone_describe(r->local, &job, facts, errmsg);
 	json_object_set_new(json_object_get(data, "facts"), "with_data",
 	    json_boolean(has_data));
 	request_result(r, data != NULL ? EXIT_DONE : EXIT_REFUSED,

@@ -2,20 +2,21 @@
  * control_clone.c - clone-standby and add-witness, and calling one off.
  *
  * Turns a request into a job of the coordinator, or says why not; the job is
- * decide_job.c's and clone_worker.c's.
+ * decide_job.c's and clones.c's.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "../control_forecast.h"
+#include "clone/clone_options.h"
+#include "clone/clones.h"
 #include "control_sites.h"
 #include "core/checksum_rule.h"
 #include "core/corruption.h"
 #include "core/node_commands.h"
 #include "core/liveness.h"
 #include "core/sites.h"
-#include "execute/clone_options.h"
+#include "lib/path.h"
 
 /* A key of failoverd.conf that only a node with data has, or NULL. */
 static const char *
@@ -24,7 +25,7 @@ data_key(const struct request *r)
 	const char *key;
 	json_t *value;
 
-	json_object_foreach(json_object_get(r->args, "conf"), key, value)
+	json_object_foreach(clone_job_read(r->args).conf, key, value)
 		if (strncmp(key, "postgresql.", 11) == 0)
 			return key;
 	return NULL;
@@ -133,10 +134,9 @@ close_standby(const struct request *r, const char *site)
 
 /* A copy should not cross the link between sites.  NULL = the primary. */
 static const struct member *
-nearest_source(const struct request *r)
+nearest_source(const struct request *r, const char *site)
 {
 	const struct state *state = &r->local->state;
-	const char *site = request_text_arg(r, "site");
 	const struct member *source = close_standby(r, site);
 
 	if (source != NULL || site_has(site, state_member(state,
@@ -157,19 +157,16 @@ request_checks_source(struct request *r, uint32_t source_id)
 }
 
 /* pg_basebackup would find a corrupt page too, but only after the whole copy. */
-static int
-check_whole_source(struct request *r, uint32_t id)
+static bool
+is_whole_source(struct request *r, uint32_t id)
 {
 	const struct report *report = request_report(r, id);
 
-	if (!request_checks_source(r, id))
-		return -1;
-	if (report == NULL || report->more.integrity.pages != PAGES_CORRUPT ||
-	    r->local->state.settings.copy_corrupt_pages)
-		return 0;
-	request_refuse(r, "To copy the damage too, run failoverctl config set "
-	    "copy_corrupt_pages=on.", "every node has corrupt pages");
-	return -1;
+	return request_checks_source(r, id) && (report == NULL ||
+	    report->more.integrity.pages != PAGES_CORRUPT ||
+	    r->local->state.settings.copy_corrupt_pages ||
+	    request_refuse(r, "To copy the damage too, run failoverctl config "
+	    "set copy_corrupt_pages=on.", "every node has corrupt pages"));
 }
 
 bool
@@ -186,200 +183,176 @@ request_checks_repository(struct request *r)
  * request has been refused.
  */
 static bool
-choose_backup(struct request *r, json_t *copy)
+choose_backup(struct request *r, struct clone_copy *copy)
 {
 	const struct state *state = &r->local->state;
 	const struct member *named = state_member_named(state, SOURCE_BACKUP);
-	const char *wanted = json_text(copy, "source");
+	const char *wanted = copy->source != NULL ? copy->source : "";
 	const bool asked = strcmp(wanted, SOURCE_BACKUP) == 0 &&
 	    (named == NULL || !named->has_data);
-	const bool needs_node = json_object_get(copy, "max_rate") != NULL ||
-	    strcmp(json_text(copy, "via"), "ssh") == 0;
+	const bool needs_node = copy->max_rate[0] != '\0' ||
+	    copy->tunnel_port != 0;
 
 	if (asked && needs_node)
 		return request_refuse(r, NULL, "--max-rate and --via ssh cannot "
 		    "be used with \"--source backup\"");
-	if (asked || (wanted[0] == '\0' && !needs_node &&
-	    state->settings.clone_from_backup)) {
-		json_object_del(copy, "source");
-		json_object_set_new(copy, "from_backup", json_true());
-	}
+	copy->from_backup = asked || (wanted[0] == '\0' && !needs_node &&
+	    state->settings.clone_from_backup);
+	if (copy->from_backup)
+		copy->source = NULL;
 	return !asked || request_checks_repository(r);
 }
 
-/* "" for the primary; -1: the request has been refused. */
-static int
-choose_source(struct request *r, json_t *copy)
+static bool
+choose_source(struct request *r, struct clone_copy *copy, const char *site)
 {
-	const char *wanted = json_string_value(json_object_get(copy,
-	    "source"));
 	const struct state *state = &r->local->state;
 	const struct member *source;
-	const char *via = json_string_value(json_object_get(copy, "via"));
-	bool via_ssh = via != NULL && strcmp(via, "ssh") == 0;
 
-	/* Below every ephemeral range; not the same twice in a row. */
-	if (via_ssh)
-		json_object_set_new(copy, "tunnel_port", json_integer(
-		    TUNNEL_PORT_FIRST + clock_wall_us() / 1000 %
-		    TUNNEL_PORTS));
-	if (wanted == NULL || strcmp(wanted, "auto") == 0) {
+	if (copy->source == NULL || strcmp(copy->source, "auto") == 0) {
 		/* Through SSH it has to follow the primary, whoever that is. */
-		source = via_ssh ? NULL : nearest_source(r);
-		json_object_set_new(copy, "source", json_string(source !=
-		    NULL ? source->name : ""));
-		return source != NULL ? 0 :
-		    check_whole_source(r, state_reign(state)->primary_id);
+		source = copy->tunnel_port != 0 ? NULL : nearest_source(r, site);
+		copy->source = source != NULL ? source->name : "";
+		return source != NULL ||
+		    is_whole_source(r, state_reign(state)->primary_id);
 	}
-	if (strcmp(wanted, "command") == 0) {
-		if (state->settings.clone_command[0] != '\0')
-			return 0;
-		request_refuse(r,
+	if (strcmp(copy->source, "command") == 0)
+		return state->settings.clone_command[0] != '\0' ||
+		    request_refuse(r,
 		    "Run failoverctl config set clone_command=... first. Also "
 		    "set restore_command, which fetches the WAL written since "
 		    "the backup.",
 		    "\"--source command\" requires the setting clone_command");
-		return -1;
-	}
-	source = state_member_named(state, wanted);
+	source = state_member_named(state, copy->source);
 	if (source != NULL && source->has_data &&
 	    source->phase == MEMBER_READY)
-		return check_whole_source(r, source->id);
-	request_refuse(r,
+		return is_whole_source(r, source->id);
+	return request_refuse(r,
 	    "Run failoverctl status to list the nodes, or omit --source.",
-	    "\"%.64s\" is %s", wanted,
+	    "\"%.64s\" is %s", copy->source,
 	    source == NULL	  ? "not a member" :
 		!source->has_data ? "a witness and has no data" :
 				    "still being cloned itself");
-	return -1;
 }
 
 /* ---- the job ---- */
 
-/* An older server would copy all the same, but not compress. */
 static bool
-may_compress(struct request *r, const json_t *copy)
+plan_copy(struct request *r, struct clone_copy *copy, const char *site)
 {
-	const char *how = json_string_value(json_object_get(copy,
-	    "compress"));
+	char errmsg[ERRMSG_MAX];
 
-	if (how == NULL || strcmp(how, "none") == 0 ||
-	    r->local->state.pg_major >= 15)
-		return true;
-	return request_refuse(r,
-	    "Omit --compress. Note that --via ssh does not compress either.",
-	    "--compress requires PostgreSQL 15 or later, but this cluster runs "
-	    "%u",
-	    r->local->state.pg_major);
-}
-
-/* True: the request has its answer. */
-static bool
-minds_watching(struct request *r, bool witness)
-{
-	if (witness || request_flag_arg(r, "observe") || !r->local->state.watch.on)
-		return false;
-	request_refuse(r, "To add an existing standby, use --observe DIR.",
-	    "the cluster is only observed (monitored but not managed): no "
-	    "standby can be cloned or adopted until the primary is adopted");
-	return true;
-}
-
-json_t *
-control_copy_options(struct request *r, bool witness)
-{
-	char errmsg[ERRMSG_MAX], site[NAME_MAX_LEN + 1];
-	json_t *copy;
-
-	if (minds_watching(r, witness) || !request_new_site(r, site))
-		return NULL;
-	json_object_set_new(r->args, "site", json_string(site));
-	copy = json_deep_copy(json_object_get(r->args, "copy"));
-	if (!json_is_object(copy)) {
-		json_decref(copy);
-		copy = json_object();
-	}
 	if (clone_options_check(copy, errmsg) != 0)
-		request_refuse(r, NULL, "%s", errmsg);
-	else if (witness || (may_compress(r, copy) && choose_backup(r, copy) &&
-	    choose_source(r, copy) == 0))
-		return copy;
-	json_decref(copy);
-	return NULL;
+		return request_refuse(r, NULL, "%s", errmsg);
+	/* An older server would copy all the same, but not compress. */
+	if (copy->compress[0] != '\0' && strcmp(copy->compress, "none") != 0 &&
+	    r->local->state.pg_major < 15)
+		return request_refuse(r, "Omit --compress. Note that --via ssh "
+		    "does not compress either.", "--compress requires PostgreSQL "
+		    "15 or later, but this cluster runs %u",
+		    r->local->state.pg_major);
+	/* Below every ephemeral range; not the same twice in a row. */
+	copy->tunnel_port = strcmp(copy->via, "ssh") != 0 ? 0 :
+	    TUNNEL_PORT_FIRST + clock_wall_us() / 1000 % TUNNEL_PORTS;
+	return choose_backup(r, copy) && choose_source(r, copy, site);
 }
 
-char *
-control_job_args(struct request *r, json_t *args)
+bool
+request_plans_clone(struct request *r, struct clone_job asked, struct job *job)
 {
-	char *dump;
+	struct clone_copy copy = clone_copy_read(asked.copy);
+	json_auto_t *copy_json = NULL;
+	json_auto_t *args = NULL;
+	char site[NAME_MAX_LEN + 1];
+	size_t len;
 
-	if (request_text_arg(r, "site")[0] != '\0')
-		json_object_set(args, "site", json_object_get(r->args, "site"));
-	/* Last: by that job_observes() knows it. */
-	if (request_flag_arg(r, "observe"))
-		json_object_set_new(args, "observe", json_true());
-	dump = args != NULL ? json_dumps(args, JSON_COMPACT) : NULL;
-	json_decref(args);
-	if (dump == NULL)
-		request_refuse(r, NULL, "the request to add a node is missing "
-		    "host, port or user");
-	else if (strlen(dump) > JOB_ARGS_MAX)
-		request_refuse(r, "Put long --conf values into the node's "
-		    "failoverd.conf afterwards.", "the request to add a node is "
-		    "too long: %zu bytes, at most %d", strlen(dump), JOB_ARGS_MAX);
-	else
-		return dump;
-	free(dump);
-	return NULL;
+	if (!job->witness && !asked.observe && r->local->state.watch.on)
+		return request_refuse(r,
+		    "To add an existing standby, use --observe DIR.",
+		    "the cluster is only observed (monitored but not managed): "
+		    "no standby can be cloned or adopted until the primary is "
+		    "adopted");
+	if (asked.has_token)
+		copy.via = "";
+	if (!request_new_site(r, site) ||
+	    (!job->witness && !plan_copy(r, &copy, site)))
+		return false;
+	asked.copy = copy_json = job->witness ? NULL : clone_copy_json(&copy);
+	asked.site = site[0] != '\0' ? site : NULL;
+	asked.adopt |= asked.observe;
+	args = clone_job_json(&asked);
+	job->kind = JOB_CLONE;
+	len = json_dumpb(args, job->args, JOB_ARGS_MAX, JSON_COMPACT);
+	return len <= JOB_ARGS_MAX ||
+	    request_refuse(r, "Put long --conf values into the node's "
+	    "failoverd.conf afterwards.", "the request to add a node is too "
+	    "long: %zu bytes, at most %d", len, JOB_ARGS_MAX);
 }
 
-/* The arguments of the job, as text to be freed; NULL: refused. */
-static char *
-make_args(struct request *r, bool witness)
-{
-	json_t *copy = control_copy_options(r, witness);
+/* ---- checking the host alone ---- */
 
-	if (copy == NULL)
+static void
+check_tells(struct clone_worker *worker, const json_t *line)
+{
+	const char *level = json_text(line, "level");
+	const char *hint = json_text(line, "hint");
+
+	request_progress(worker->arg, PATH_FORMAT("%s%s%s%s%s", level,
+	    level[0] != '\0' ? ": " : "", json_text(line, "text"),
+	    hint[0] != '\0' ? ". " : "", hint));
+}
+
+/* Returns the request if the host is fit, and otherwise answers it. */
+static struct request *
+take_check(const struct clone_worker *worker)
+{
+	struct request *r = worker->arg;
+
+	if (request_release(r))
 		return NULL;
-	return control_job_args(r, json_pack(
-	    "{s:O,s:O,s:O,s:O?,s:O?,s:o,s:b,s:b}",
-	    "host", json_object_get(r->args, "host"),
-	    "port", json_object_get(r->args, "port"),
-	    "user", json_object_get(r->args, "user"),
-	    "accept_host_key", json_object_get(r->args, "accept_host_key"),
-	    "conf", json_object_get(r->args, "conf"), "copy", copy,
-	    "replace", request_flag_arg(r, "replace"),
-	    "adopt", request_flag_arg(r, "adopt") || request_flag_arg(r, "observe")));
+	return !worker->has_failed || request_refuse(r, worker->hint[0] != '\0' ?
+	    worker->hint : NULL, "%s", worker->text) ? r : NULL;
 }
 
 static void
-check_done(void *arg, bool good, const char *text, const char *hint,
-    json_t *data)
+check_done(struct clone_worker *worker)
 {
-	struct request *r = arg;
+	struct request *r = take_check(worker);
 
-	if (request_release(r))
-		return;
-	if (!good)
-		request_refuse(r, hint, "%s", text);
-	else
-		request_result(r, EXIT_DONE, "all checks passed; nothing was "
-		    "changed", NULL, json_incref(data));
+	if (r != NULL)
+		request_planned(r, "all checks passed",
+		    json_incref(worker->adoption));
 }
 
 /* --dry-run: everything that is looked at before, and nothing of the rest. */
 static void
-check_only(struct request *r, const struct job *job, clone_done_fn *done)
+check_only(struct request *r, const struct job *job,
+    void (*ended)(struct clone_worker *))
 {
-	r->pending++;
-	if (clone_worker_check(&r->membership->clones, job,
-		request_flag_arg(r, "quiet") ? NULL : request_progress_of, done,
-		r) == 0)
+	struct clones *clones = r->parts->clones;
+
+	if (clones->check.phase != WORKER_IDLE) {
+		request_result(r, EXIT_REFUSED, "another new node is being "
+		    "checked or set up", "Run failoverctl jobs, and try again "
+		    "later.", json_pack("{s:b}", "busy", 1));
 		return;
-	(void)request_release(r);
-	request_result(r, EXIT_REFUSED, "another new node is being checked or "
-	    "set up", "Run failoverctl jobs, and try again later.",
-	    json_pack("{s:b}", "busy", 1));
+	}
+	r->pending++;
+	clones->check = (struct clone_worker){ .clones = clones,
+	    .operation = CLONE_CHECK, .job = *job, .ended = ended, .arg = r,
+	    .tell = request_flag_arg(r, "quiet") ? NULL : check_tells };
+	clone_worker_start(&clones->check);
+}
+
+void
+control_host_key(struct request *r)
+{
+	json_t *keys = r->parts->clones->refused_keys;
+	json_t *key = json_incref(json_object_get(keys,
+	    request_text_arg(r, "name")));
+
+	json_object_del(keys, request_text_arg(r, "name"));
+	request_data(r, key);
 }
 
 /* ---- instead of one that is gone ---- */
@@ -412,21 +385,18 @@ gone_marked(struct request *r)
 
 /* The host is fit: only now something is given up for it. */
 static void
-replace_checked(void *arg, bool good, const char *text, const char *hint,
-    json_t *data)
+replace_checked(struct clone_worker *worker)
 {
-	struct request *r = arg;
-	const struct member *member = state_member_named(&r->local->state,
-	    request_text_arg(r, "name"));
+	struct request *r = take_check(worker);
+	const struct member *member;
 	struct command command;
 
-	(void)data;
-	if (request_release(r))
+	if (r == NULL)
 		return;
-	if (!good || member == NULL) {
-		request_result(r, EXIT_REFUSED, good ? "the node is no longer "
-		    "a member" : text, good ? "Run the command again." : hint,
-		    NULL);
+	member = state_member_named(&r->local->state, worker->job.name);
+	if (member == NULL) {
+		request_refuse(r, "Run the command again.",
+		    "the node is no longer a member");
 		return;
 	}
 	request_new_command(&command, CMD_MEMBER_REMOVE);
@@ -442,28 +412,25 @@ control_clone(struct request *r)
 	const char *name = request_text_arg(r, "name");
 	bool witness = strcmp(r->cmd, "add-witness") == 0;
 	const struct member *known = state_member_named(&r->local->state, name);
+	struct clone_job asked = clone_job_read(r->args);
 	struct command command;
-	char *args;
 
 	if (!check_newcomer(r, name, witness))
 		return;
 	if (known != NULL && !request_may_propose(r, &(struct command){
 	    .type = CMD_MEMBER_REMOVE, .u.member_id = known->id }))
 		return;
-	args = make_args(r, witness);
-	if (args == NULL)
-		return;
 	request_new_command(&command, CMD_JOB_START);
-	command.u.job.kind = JOB_CLONE;
 	command.u.job.step = JOB_STEP_SSH;
 	command.u.job.witness = witness;
 	snprintf(command.u.job.name, sizeof(command.u.job.name), "%s", name);
-	snprintf(command.u.job.args, sizeof(command.u.job.args), "%s", args);
+	asked.has_token = false;
+	if (!request_plans_clone(r, asked, &command.u.job))
+		return;
 	snprintf(command.u.job.text, sizeof(command.u.job.text),
-	    "connecting to %.200s", request_text_arg(r, "host"));
+	    "connecting to %.200s", asked.host);
 	snprintf(command.why, sizeof(command.why), "%s %s started", r->cmd,
 	    name);
-	free(args);
 	if (request_flag_arg(r, "dry_run"))
 		check_only(r, &command.u.job, check_done);
 	else if (known != NULL)

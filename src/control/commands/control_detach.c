@@ -298,16 +298,15 @@ watch_silence(struct request *r)
 		    "responding",
 		    alive);
 	else if (request_flag_arg(r, "dry_run"))
-		request_result(r, EXIT_DONE, has_usable_data(r) ?
+		request_planned(r, has_usable_data(r) ?
 		    "this node still has data, which may be newer than the "
 		    "backups: run failoverctl force-quorum to continue with "
 		    "that data\n"
 		    "this command would stop PostgreSQL, drop any copies of "
 		    "logical slots, leave it as a "
-		    "standby, and stop the agent; nothing was changed" :
+		    "standby, and stop the agent" :
 		    "no data node is responding, so this node would leave the "
-		    "cluster and stop its agent; nothing was changed",
-		    NULL, NULL);
+		    "cluster and stop its agent", NULL);
 	else
 		begin_detach(r);
 }
@@ -345,17 +344,14 @@ control_detach(struct request *r)
 		return;
 	}
 	if (request_flag_arg(r, "dry_run")) {
-		request_result(r, EXIT_DONE, is_managed(r) ?
+		request_planned(r, is_managed(r) ?
 		    "detaching would stop PostgreSQL, remove failoverd's line "
 		    "from the configuration, drop its slots and its copies of "
 		    "logical slots, write any settings required for "
-		    "startup to postgresql.auto.conf, and stop the agent; "
-		    "nothing was changed" :
+		    "startup to postgresql.auto.conf, and stop the agent" :
 		    r->server->watched.on ? "detaching would stop the agent "
-		    "and leave PostgreSQL untouched; nothing was changed" :
-		    "detaching would stop the agent of this witness; nothing "
-		    "was changed",
-		    NULL, NULL);
+		    "and leave PostgreSQL untouched" :
+		    "detaching would stop the agent of this witness", NULL);
 		return;
 	}
 	begin_detach(r);

@@ -301,11 +301,10 @@ await_pings(struct request *r)
 
 		fill_command(r->local, &loss, &command);
 		snprintf(text, sizeof(text), "would make %s the only member "
-		    "of generation %llu; nothing was changed",
+		    "of generation %llu",
 		    r->local->conf.node, (unsigned long long)
 		    command.u.generation.generation);
-		request_result(r, EXIT_DONE, text, NULL,
-		    control_trace(&loss.trace));
+		request_planned(r, text, control_trace(&loss.trace));
 		return;
 	}
 	if (!names_cluster(r))

@@ -110,11 +110,12 @@ cluster_created(void *arg, int exit_status, const char *text, const char *hint)
 
 	if (request_release(r))
 		return;
-	if (exit_status != 0 || request_flag_arg(r, "dry_run")) {
+	if (exit_status != 0)
 		request_result(r, exit_status, text, hint, NULL);
-		return;
-	}
-	request_wait(r, watch_init);
+	else if (request_flag_arg(r, "dry_run"))
+		request_planned(r, text, NULL);
+	else
+		request_wait(r, watch_init);
 }
 
 /* ---- reporting the progress of a restore ---- */

@@ -2,22 +2,20 @@
  * control_join.c - new members by a token, where SSH between hosts is
  * forbidden.
  *
- * The agreed state knows an invitation by the hash of the key that is made
- * from the token's secret (tls.h); whoever shows that key may ask for this and
- * nothing else.  From the certificate on it is a member like any other, and
+ * The agreed state knows an invitation by the hash of the token's secret;
+ * whoever proves it to an agent may ask for this and nothing else (joining.h).
+ *  From the certificate on it is a member like any other, and
  * its copy a job like any other.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "control_sites.h"
 #include "core/admit_rule.h"
 #include "core/shorten.h"
-#include "lib/file.h"
-#include "lib/log.h"
-#include "membership/admission.h"
-#include "membership/clone_facts.h"
+#include "clone/admission.h"
+#include "clone/clone_facts.h"
+#include "clone/clones.h"
 #include "net/tls.h"
 #include "net/token.h"
 
@@ -96,11 +94,7 @@ fill_token(struct request *r, struct token *token, char *errmsg)
 	token->witness = request_flag_arg(r, "witness");
 	token->until_s = clock_wall_us() / 1000000 + TOKEN_LIFE_S;
 	add_addresses(r->local, token);
-	return tls_key_hash(PATH_JOIN(r->local->conf.state_dir,
-				"secrets/ca.crt"),
-		   token->ca_hash, errmsg) != 0 ?
-	    -1 :
-	    tls_random_secret(token->secret, errmsg);
+	return tls_random_secret(token->secret, errmsg);
 }
 
 static void
@@ -151,12 +145,11 @@ control_invite(struct request *r)
 	    !request_new_site(r, command.u.invitation.site) ||
 	    (token = request_memory(r, sizeof(*token))) == NULL)
 		return;
-	if (fill_token(r, token, errmsg) != 0 ||
-	    tls_guest_hash(token->secret, token->node,
-		command.u.invitation.key_hash, errmsg) != 0) {
+	if (fill_token(r, token, errmsg) != 0) {
 		request_refuse(r, NULL, "%s", errmsg);
 		return;
 	}
+	token_hash(token->secret, command.u.invitation.key_hash);
 	memcpy(command.u.invitation.name, token->node,
 	    sizeof(command.u.invitation.name));
 	command.u.invitation.until_us = token->until_s * 1000000;
@@ -170,33 +163,19 @@ control_invite(struct request *r)
 
 /* ---- join ---- */
 
-static const struct invitation *
-invitation_of(struct request *r)
-{
-	return guests_invitation(&r->membership->guests, r->remote_node);
-}
-
 /* What the new host is compared with before anything is put there. */
 static void
 tell_facts(void *arg, const json_t *facts)
 {
 	struct request *r = arg;
-	const struct invitation *invitation;
-	struct job job = { .id = 0 };
-	char errmsg[ERRMSG_MAX] = "the join token has expired";
-	json_t *data = NULL;
+	char errmsg[ERRMSG_MAX] = "";
+	json_t *data;
 
 	if (request_release(r))
 		return;
-	invitation = invitation_of(r);
-	if (invitation != NULL) {
-		job.witness = invitation->witness;
-		memcpy(job.name, invitation->name, sizeof(job.name));
-		data = clone_worker_describe(&r->membership->clones, &job,
-		    NULL, facts, errmsg);
-	}
-	request_result(r, data != NULL ? EXIT_DONE : EXIT_REFUSED,
-	    data != NULL ? "" : errmsg, NULL, data);
+	data = clone_describe(r->local, r->memory, facts, errmsg);
+	request_result(r, data != NULL ? EXIT_DONE : EXIT_REFUSED, errmsg, NULL,
+	    data);
 }
 
 static void
@@ -212,51 +191,39 @@ admitted(void *arg, enum admission_result result, const char *text)
 		request_refuse(r, NULL, "%s", text);
 }
 
-/*
- * How the copy is to be made the host has said, as clone-standby would; SSH is
- * not for it.  As text to be freed; NULL: refused.
- */
-static char *
-job_args(struct request *r, bool witness)
-{
-	json_t *copy;
-
-	json_object_del(json_object_get(r->args, "copy"), "via");
-	copy = control_copy_options(r, witness);
-	/* "token" first: by that clone_worker.c knows it. */
-	return copy == NULL ? NULL : control_job_args(r, json_pack(
-	    "{s:b,s:o,s:b,s:b}", "token", 1, "copy", copy, "replace",
-	    request_flag_arg(r, "replace"), "adopt", request_flag_arg(r,
-	    "adopt")));
-}
-
+/* The host asks twice: for the facts by which it checks itself, and with its key. */
 void
 control_join(struct request *r)
 {
-	const struct invitation *invitation = invitation_of(r);
-	struct job job = { .kind = JOB_CLONE, .step = JOB_STEP_JOIN,
-	    .text = "certificate signed, waiting for the new node's agent to "
-	    "connect" };
-	char *args;
+	const struct clone_job asked = clone_job_read(r->args);
+	const struct invitation *invitation;
+	uint8_t hash[KEY_HASH_LEN];
+	struct job *job = request_memory(r, sizeof(*job));
 
+	if (job == NULL)
+		return;
+	token_hash(request_text_arg(r, "secret"), hash);
+	invitation = state_invitation(&r->local->state,
+	    request_text_arg(r, "node"), hash, clock_wall_us());
 	if (invitation == NULL) {
-		request_refuse(r, NULL, "joining the cluster requires a token");
+		request_refuse(r, "Run failoverctl invite on a member.",
+		    TOKEN_UNKNOWN);
 		return;
 	}
+	*job = (struct job){ .step = JOB_STEP_JOIN,
+	    .witness = invitation->witness, .text = "certificate signed, "
+	    "waiting for the new node's agent to connect" };
+	memcpy(job->name, invitation->name, sizeof(job->name));
 	json_object_set_new(r->args, "site", json_string(invitation->site));
-	/* Also at its first question, before anything is put there. */
-	args = job_args(r, invitation->witness);
-	if (args == NULL)
+	if (!request_plans_clone(r, (struct clone_job){ .has_token = true,
+	    .copy = asked.copy, .replace = asked.replace, .adopt = asked.adopt,
+	    .observe = asked.observe }, job))
 		return;
-	job.witness = invitation->witness;
-	memcpy(job.name, invitation->name, sizeof(job.name));
-	snprintf(job.args, sizeof(job.args), "%s", args);
-	free(args);
 	r->pending++;
 	if (json_object_get(r->args, "csr") != NULL)
-		admission_ask(&r->membership->certificate, &job, r->args,
+		admission_ask(&r->membership->certificate, job, r->args,
 		    admitted, r);
-	else if (job.witness)
+	else if (job->witness)
 		tell_facts(r, NULL);
 	else
 		clone_facts_ask(r->server, &r->membership->asker,

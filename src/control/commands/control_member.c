@@ -4,7 +4,7 @@
  * it needs to clone this node.
  */
 #include "../control_internal.h"
-#include "membership/clone_facts.h"
+#include "clone/clone_facts.h"
 
 void
 control_sign(struct request *r)

@@ -11,7 +11,7 @@
 #include "control_sites.h"
 #include "core/node_commands.h"
 #include "core/rejoin.h"
-#include "execute/clone_options.h"
+#include "clone/clone_options.h"
 
 /* The node reads the row of --source again if its agent restarts. */
 #define SOURCE_KEPT_US	(INT64_C(30) * 86400 * 1000000)

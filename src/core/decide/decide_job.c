@@ -13,7 +13,6 @@
 #include "core/forecast_change.h"
 #include "core/mutant.h"
 #include "core/reach.h"
-#include "core/released_text.h"
 #include "core/shorten.h"
 #include "decide_internal.h"
 
@@ -157,23 +156,6 @@ target_is_lost(const struct facts *f, const struct job *job, int64_t limit_ms)
 	    decide_step_is_late(f, job, limit_ms);
 }
 
-/* The transaction that some agent's poolers wait for; or "". */
-static const char *
-find_transaction(const struct facts *f)
-{
-	uint32_t i;
-
-	for (i = 0; i < f->state->member_count; i++) {
-		const struct hearing *hearing = view_of(f->in->view,
-		    f->state->members[i].id);
-
-		if (hearing != NULL && hearing->report.has_poolers &&
-		    hearing->report.more.waits_for[0] != '\0')
-			return hearing->report.more.waits_for;
-	}
-	return "";
-}
-
 /*
  * A transaction that does not end in time will be cut off by the stop.  The
  * target may have gone meanwhile, and clients wait already.
@@ -184,7 +166,6 @@ switchover_pause(const struct facts *f, struct decision *d,
 {
 	const struct settings *settings = &f->state->settings;
 	uint32_t left = decide_poolers_left(f, f->job);
-	const char *waits_for = find_transaction(f);
 	const char *flaw = target_flaw(f, f->job);
 
 	trace_add(trace, "switchover: %u agents have not paused their poolers "
@@ -195,16 +176,7 @@ switchover_pause(const struct facts *f, struct decision *d,
 		    decide_job_end(f, d, f->job, JOB_FAILED, "switchover to %s "
 		    "abandoned: %s" PRIMARY_STAYS,
 		    state_name(f->job->member_id, f->state), flaw);
-	if (decide_toward_stop(f, d, f->job))
-		return true;
-	/* Said once: whose it is may change with every look. */
-	if (waits_for[0] == '\0' || job_has_named_transaction(f->job))
-		return false;
-	return decide_job_step(f, d, f->job, JOB_STEP_PAUSE, "",
-	    WORDS_WAITS
-	    "%lld ms for %s before terminating it; other clients can "
-	    "continue",
-	    (long long)settings->pause_wait_ms, waits_for);
+	return decide_toward_stop(f, d, f->job);
 }
 
 /* Clients would have no primary, while another standby could be theirs. */
@@ -690,7 +662,7 @@ clone_join(const struct facts *f, struct decision *d, const struct job *job,
 			    "reporting", job->name);
 			return clone_ready(f, d, job, "is a witness");
 		}
-		if (job_observes(job)) {
+		if (job->observes) {
 			clone_ready(f, d, job, "is observed");
 			d->command.u.phase.phase = MEMBER_WATCHED;
 			return true;

@@ -18,7 +18,6 @@
 #include "core/quorum.h"
 #include "core/reach.h"
 #include "core/rejoin.h"
-#include "core/released_text.h"
 #include "core/remedy.h"
 #include "core/shorten.h"
 #include "core/sites.h"
@@ -526,14 +525,12 @@ decide_reclone_is_due(const struct facts *f, const struct member *member)
 	    RECLONE_HOUR_US);
 }
 
-/* An event is short, so the member's own conclusion makes room for the cause. */
 static void
 word_reclone(char event[TEXT_MAX_LEN + 1], const char *why)
 {
 	shorten_format(event, TEXT_MAX_LEN + 1,
 	    "is cloned again, under a "
-	    "new incarnation: %.*s",
-	    released_cause_length(why), why);
+	    "new incarnation: %s", why);
 }
 
 static bool

@@ -85,8 +85,8 @@ all_have_new_certificates(const struct facts *f)
 }
 
 /*
- * A token names the old CA, but only an honest holder checks that.  An invitation
- * is ended by an expired one for the same name, which every release understands.
+ * A new CA revokes the tokens too.  An invitation is ended by an expired one for the
+ * same name.
  */
 static bool
 end_invitation(const struct facts *f, struct decision *d, struct trace *trace)

@@ -7,9 +7,12 @@
 #include "core/absence.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "core/liveness.h"
-#include "core/released_text.h"
+
+/* The row of a member that never returns does not stay for ever. */
+#define REMEMBERED_US (INT64_C(90) * 86400 * 1000000)
 
 /* A node or a majority that is missing for less than this is not recorded. */
 static int64_t
@@ -21,25 +24,6 @@ absence_least_ms(const struct settings *settings)
 	return detect_ms > election_ms ? detect_ms : election_ms;
 }
 
-/*
- * Returns true if the member's last event says that it is unreachable.  Returns
- * the fallback if the member has no such event among those that are kept.
- */
-static bool
-is_recorded_absent(const struct state *state, const struct member *member,
-    bool fallback)
-{
-	for (uint32_t i = state->event_count; i > 0; i--) {
-		const char *text = state_event(state, i - 1)->text;
-
-		if (released_event_is(text, member->name, WORDS_UNREACHABLE))
-			return true;
-		if (released_event_is(text, member->name, WORDS_REACHABLE))
-			return false;
-	}
-	return fallback;
-}
-
 static void
 describe(const struct member *member, const struct hearing *hearing,
     bool absent, int64_t silent_ms, char text[TEXT_MAX_LEN + 1])
@@ -47,23 +31,26 @@ describe(const struct member *member, const struct hearing *hearing,
 	const size_t size = TEXT_MAX_LEN + 1;
 
 	if (!absent)
-		(void)snprintf(text, size, "%s" WORDS_REACHABLE, member->name);
+		(void)snprintf(text, size, "%s is reachable again",
+		    member->name);
 	else if (hearing != NULL && hearing->report.leaving)
 		(void)snprintf(text, size,
-		    "%s" WORDS_UNREACHABLE "its agent was stopped",
-		    member->name);
+		    "%s is unreachable: its agent was stopped", member->name);
 	else
 		(void)snprintf(text, size,
-		    "%s" WORDS_UNREACHABLE
-		    "its agent has not reported for %s%lld s",
+		    "%s is unreachable: its agent has not reported for %s%lld "
+		    "s",
 		    member->name, hearing == NULL ? "at least " : "",
 		    (long long)(silent_ms / 1000));
 }
 
 bool
 absence_next_event(struct node_absences *known, const struct state *state,
-    const struct view *view, monotime_t now, char text[TEXT_MAX_LEN + 1])
+    const struct view *view, monotime_t now, struct command *command)
 {
+	struct section_row *row = &command->u.row;
+	char key[12] = "";
+
 	for (uint32_t i = 0; i < state->member_count; i++) {
 		const struct member *member = &state->members[i];
 		const struct hearing *hearing = view_of(view, member->id);
@@ -72,19 +59,25 @@ absence_next_event(struct node_absences *known, const struct state *state,
 		const bool absent = silent_ms >=
 		    absence_least_ms(&state->settings);
 		const bool is_known = known->member_ids[i] == member->id;
-		const bool was_absent = is_known && known->absent[i];
 
 		if (member->phase < MEMBER_READY || member->leaving ||
-		    (is_known && absent == was_absent) ||
+		    (is_known && absent == known->absent[i]) ||
 		    (!absent &&
 			liveness_of(state, view, member->id, now) !=
 			    LIVENESS_FRESH))
 			continue;
 		known->member_ids[i] = member->id;
 		known->absent[i] = absent;
-		if (is_recorded_absent(state, member, was_absent) == absent)
+		snprintf(key, sizeof(key), "%u", member->id);
+		if (section_find(&state->sections, SECTION_ABSENCES, key,
+			row) == absent)
 			continue;
-		describe(member, hearing, absent, silent_ms, text);
+		command->type = CMD_SECTION;
+		*row = (struct section_row){ .tag = SECTION_ABSENCES,
+			.until_us = absent ? command->time_us + REMEMBERED_US :
+					     0 };
+		memcpy(row->key, key, sizeof(key));
+		describe(member, hearing, absent, silent_ms, command->why);
 		return true;
 	}
 	return false;

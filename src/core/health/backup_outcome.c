@@ -7,9 +7,86 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/shorten.h"
 #include "core/texts.h"
 
 #define MARK_LEN 16
+
+/* ---- the stored form ---- */
+
+bool
+outcome_is_corrupt(const char *text)
+{
+	return text_starts(text, OUTCOME_CORRUPT);
+}
+
+static bool
+outcome_is_corrupt_on(const char *text, const char *node)
+{
+	size_t len;
+
+	if (!outcome_is_corrupt(text))
+		return false;
+	for (text += strlen(OUTCOME_CORRUPT);; text += len + strlen(", ")) {
+		len = strcspn(text, ",:");
+		if (len == strlen(node) && strncmp(text, node, len) == 0)
+			return true;
+		if (strncmp(text + len, ", ", strlen(", ")) != 0)
+			return false;
+	}
+}
+
+bool
+outcome_had_no_room(const char *text)
+{
+	return text_starts(text, OUTCOME_NO_ROOM);
+}
+
+bool
+outcome_lacks_stanza(const char *text)
+{
+	return strstr(text, OUTCOME_NO_STANZA) != NULL;
+}
+
+bool
+outcome_is_unreadable(const char *text)
+{
+	return strstr(text, OUTCOME_UNREADABLE) != NULL;
+}
+
+const char *
+outcome_backup_label(const char *text, char label[64])
+{
+	size_t len = strspn(text, "0123456789DFI_-");
+
+	if (len >= 64 || !text_starts(text + len, " from "))
+		len = 0;
+	memcpy(label, text, len);
+	label[len] = '\0';
+	return label;
+}
+
+const char *
+outcome_warning(const char *text)
+{
+	return strstr(text, OUTCOME_WARNING);
+}
+
+bool
+outcome_corrupt_file(const char *text, char file[256])
+{
+	const char *colon = strchr(text, ':');
+	const size_t len = colon != NULL && colon[1] == ' ' ?
+	    strcspn(colon + 2, ";, ") :
+	    0;
+
+	if (!outcome_is_corrupt(text) || len == 0)
+		return false;
+	shorten_format(file, 256, "%.*s", (int)len, colon + 2);
+	return true;
+}
+
+/* ---- what it means ---- */
 
 bool
 outcome_test_failed(const struct backup_job_outcome *test)

@@ -106,7 +106,7 @@ format_job_fields(struct codec *codec, struct job *job)
 	codec_string(codec, job->args, sizeof(job->args));
 }
 
-/* Released agents know these kinds as switchovers with such arguments. */
+/* The format has no place for these kinds and for "observes" but the arguments. */
 void
 format_job(struct codec *codec, struct job *job)
 {
@@ -126,6 +126,8 @@ format_job(struct codec *codec, struct job *job)
 	format_job_fields(codec, job);
 	if (codec->reader == NULL)
 		return;
+	job->observes = job->kind == JOB_CLONE &&
+	    strstr(job->args, "\"observe\":true") != NULL;
 	if (job_replaces_database(job))
 		codec->reader->failed = true;
 	for (unsigned kind = JOB_RESTORE; kind <= JOB_ROLLBACK; kind++)

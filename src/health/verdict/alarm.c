@@ -123,7 +123,6 @@ compare_status(struct alarms *alarms)
 
 	if (!assess_cluster(alarms->parts, &s))
 		return;
-	alarm_summary_add_codes(last, &s);
 	alarm_summary_facts(last, &announced);
 	alarm_current_facts(&s, last, &current);
 	/* A silenced verdict causes no alarm, but any other alarm states it. */

@@ -97,11 +97,6 @@ bool alarm_peer_is_available(const struct alarm_peer *peer);
 void alarm_send_if_due(struct alarms *alarms);
 
 /* ---- alarm_summary.c ---- */
-/*
- * An earlier release recorded warnings without codes.  Gives them those of the
- * assessment, so that an upgrade does not announce them again.
- */
-void alarm_summary_add_codes(json_t *summary, const struct assessment *s);
 /* Returns true if only silenced findings keep the cluster from being healthy. */
 bool alarm_summary_is_silenced(const struct assessment *s);
 /* Returns what an alarm would announce now.  "last" is the last summary. */

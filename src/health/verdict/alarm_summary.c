@@ -6,7 +6,6 @@
 
 #include <string.h>
 
-#include "core/released_text.h"
 #include "health/history_outages.h"
 #include "lib/crc32c.h"
 #include "lib/json_text.h"
@@ -27,38 +26,6 @@ key_of(const json_t *warning)
 	return make_key(finding_find(json_text(warning, "code")),
 	    json_flag(warning, "degrades"),
 	    json_text(warning, has_code ? "subject" : "text"));
-}
-
-/* Returns the present warning whose text is most like an old one, or NULL. */
-static json_t *
-most_alike_json(const struct assessment *s, const char *node, const char *text)
-{
-	const struct found_warning *best = NULL;
-	size_t most = 0;
-
-	WARNING_EACH(s, one)
-		if (strcmp(node, one->node != NULL ? one->node : "") == 0 &&
-		    released_likeness(text, one->text) > most) {
-			most = released_likeness(text, one->text);
-			best = one;
-		}
-	return best != NULL ? assessment_warning_json(best) : NULL;
-}
-
-void
-alarm_summary_add_codes(json_t *summary, const struct assessment *s)
-{
-	json_t *old, *alike;
-	size_t i;
-
-	json_array_foreach(json_object_get(summary, "warnings"), i, old) {
-		if (json_object_get(old, "code") != NULL)
-			continue;
-		alike = most_alike_json(s, json_text(old, "node"),
-		    json_text(old, "text"));
-		json_object_update_missing(old, alike);
-		json_decref(alike);
-	}
 }
 
 bool

@@ -13,7 +13,7 @@
 #include "../adopt_tls.h"
 #include "../argument.h"
 #include "../cli.h"
-#include "core/released_text.h"
+#include "clone/clone_job.h"
 #include "core/texts.h"
 #include "core/typed.h"
 #include "lib/arguments.h"
@@ -22,7 +22,6 @@
 #include "lib/conf.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "lib/text_buffer.h"
 #include "net/control.h"
 #include "net/token.h"
 
@@ -168,103 +167,64 @@ failed:
 	return NULL;
 }
 
-/* How the data are to be copied, as clone_options.h has it. */
+/* Returns the clone_job of the command line, or NULL with errmsg. */
 static json_t *
-make_copy(const struct cli *cli, char *errmsg)
+make_job(const struct cli *cli, const struct target *target, bool witness,
+    char *errmsg)
 {
-	static const struct { const char *option, *key; } texts[] = {
-		{ "--wal-dir", "wal_dir" }, { "--source", "source" },
-		{ "--max-rate", "max_rate" },
-		{ "--compress", "compress" }, { "--via", "via" },
-	};
-	json_t *copy = json_object(), *mappings;
-	const char *text;
-	size_t i;
+	json_auto_t *conf = make_conf(cli, witness, errmsg);
+	json_auto_t *mappings = conf == NULL ? NULL :
+	    argument_object(cli, "--tablespace-mapping", errmsg);
+	json_auto_t *copy = MESSAGE_JSON_OF(clone_copy,
+	    .wal_dir = cli_value(cli, "--wal-dir"),
+	    .tablespaces = json_object_size(mappings) > 0 ? mappings : NULL,
+	    .source = cli_value(cli, "--source"),
+	    .max_rate = cli_value(cli, "--max-rate"),
+	    .compress = cli_value(cli, "--compress"),
+	    .via = cli_value(cli, "--via"), .verify = cli_has(cli, "--verify"));
 
-	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-		text = cli_value(cli, texts[i].option);
-		if (text != NULL)
-			json_object_set_new(copy, texts[i].key,
-			    json_string(text));
-	}
-	mappings = argument_object(cli, "--tablespace-mapping", errmsg);
-	if (mappings == NULL) {
-		json_decref(copy);
+	if (mappings == NULL)
 		return NULL;
-	}
-	if (json_object_size(mappings) > 0)
-		json_object_set(copy, "tablespaces", mappings);
-	json_decref(mappings);
-	if (cli_has(cli, "--verify"))
-		json_object_set_new(copy, "verify", json_true());
-	return copy;
+	return MESSAGE_JSON_OF(clone_job, .host = target->host,
+	    .port = target->port, .user = target->user,
+	    .accept_host_key = cli_value(cli, "--accept-host-key"), .conf = conf,
+	    .copy = copy, .replace = cli_has(cli, "--replace"),
+	    .adopt = cli_has(cli, "--adopt"),
+	    .observe = cli_has(cli, "--observe"));
 }
 
 /* ---- a host that is not known yet ---- */
 
-#define ACCEPT	"--accept-host-key"
-
-/*
- * The command as it was typed, for a shell, without the option that is to be
- * added.  To be freed; NULL: it cannot be told.
- */
-static char *
-typed_command(void)
-{
-	FILE *file = fopen("/proc/self/cmdline", "re");
-	struct text_buffer out = { 0 };
-	char *word = NULL;
-	size_t room = 0;
-	bool skip = false;
-
-	if (file == NULL)
-		return NULL;
-	while (getdelim(&word, &room, '\0', file) > 0) {
-		if (!skip && !text_starts(word, ACCEPT))
-			text_add_word(&out, word);
-		skip = !skip && strcmp(word, ACCEPT) == 0;
-	}
-	free(word);
-	fclose(file);
-	return text_finish(&out, NULL);
-}
-
-/* The coordinator knows of the command only what the new node needs. */
-static void
-say_as_typed(struct answer *answer, const char *key, const char *command)
-{
-	const char *text = json_text(answer->object, key);
-	size_t len;
-	const char *begin = released_host_command(text, &len);
-
-	if (begin != NULL)
-		json_object_set_new(answer->object, key, json_sprintf("%.*s%s%s",
-		    (int)(begin - text), text, command, begin + len));
-}
-
 /*
  * As ssh does: who sits there can compare the key.  True: it is the host's
- * own, and stands in args.
+ * own, and stands in args.  Others get the command that accepts it.
  */
 static bool
-ask_for_key(struct cli *cli, const struct target *target, json_t *args,
-    struct answer *answer)
+ask_for_key(struct cli *cli, json_t *args, struct answer *answer)
 {
-	char question[512], type[64], fingerprint[128];
+	struct answer shown = { 0 };
+	json_auto_t *data = NULL;
+	struct refused_key key;
 
-	if (!cli_is_asking(cli) ||
-	    !released_host_key(answer_text(answer), type, fingerprint) ||
-	    json_object_get(args, "accept_host_key") != NULL)
+	(void)cli_call(cli, "host-key", json_pack("{s:s}", "name",
+	    json_text(args, "name")), NULL, &shown);
+	key = refused_key_read(data = answer_take_data(&shown));
+	if (key.fingerprint[0] == '\0')
 		return false;
-	snprintf(question, sizeof(question),
-	    "The host \"%.200s\" is not known "
-	    "yet. Its %s key fingerprint is %s. Accept this host key?",
-	    target->host, type, fingerprint);
+	if (key.has_changed || !cli_is_asking(cli)) {
+		json_object_set_new(answer->object, "hint", json_sprintf(
+		    "%s Then run \"%s --accept-host-key %s\".",
+		    json_text(answer->object, "hint"), cli->line,
+		    key.fingerprint));
+		return false;
+	}
 	answer_clear(answer);
-	if (cli_confirm(cli, question, answer) != 0)
+	if (cli_confirm(cli, PATH_FORMAT("The host \"%s\" is not known yet. Its "
+	    "%s key fingerprint is %s. Accept this host key?",
+	    clone_job_read(args).host, key.key_type, key.fingerprint),
+	    answer) != 0)
 		return false;
-	json_object_set_new(args, "accept_host_key",
-	    json_string(fingerprint));
+	MESSAGE_SET(clone_job, args, accept_host_key, key.fingerprint);
 	return true;
 }
 
@@ -306,21 +266,12 @@ name_differences(struct cli *cli)
 
 /* Takes args over. */
 static int
-call(struct cli *cli, const struct target *target, json_t *args,
-    struct answer *answer)
+call(struct cli *cli, json_t *args, struct answer *answer)
 {
-	char *command;
-
-	if (request_clone(cli, args, answer) != EXIT_DONE &&
-	    ask_for_key(cli, target, args, answer))
+	if (request_clone(cli, args, answer) == EXIT_REFUSED &&
+	    ask_for_key(cli, args, answer))
 		request_clone(cli, args, answer);
 	json_decref(args);
-	command = answer->exit != EXIT_DONE ? typed_command() : NULL;
-	if (command != NULL) {
-		say_as_typed(answer, "text", command);
-		say_as_typed(answer, "hint", command);
-	}
-	free(command);
 	if (answer->exit == EXIT_DONE &&
 	    strcmp(cli->command->name, "add-witness") == 0)
 		return finish_witness(cli, answer);
@@ -336,7 +287,7 @@ ask_for_node(struct cli *cli, bool witness)
 	struct answer answer = { 0 };
 	struct target target;
 	char name[NAME_MAX_LEN + 1], errmsg[ERRMSG_MAX];
-	json_t *conf, *copy, *args;
+	json_t *args;
 
 	if (cli_has(cli, "--cancel"))
 		return cli_cancel(cli);
@@ -368,32 +319,12 @@ ask_for_node(struct cli *cli, bool witness)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "--observe leaves "
 		    "the data untouched, so it cannot be used with --adopt or "
 		    "with options that control the copy of the data directory");
-	conf = make_conf(cli, witness, errmsg);
-	if (conf == NULL)
+	if ((args = make_job(cli, &target, witness, errmsg)) == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
-	copy = make_copy(cli, errmsg);
-	if (copy == NULL) {
-		json_decref(conf);
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
-	}
-	args = json_pack("{s:s, s:i, s:s, s:s, s:o, s:o, s:b, s:b, s:b, s:b}",
-	    "host", target.host, "port", target.port, "user", target.user,
-	    "name", name, "conf", conf, "copy", copy, "replace",
-	    cli_has(cli, "--replace"), "replace_node",
-	    cli_has(cli, "--replace-node"), "dry_run",
-	    cli_has(cli, "--dry-run"), "wait",
-	    cli->wait);
-	if (args == NULL)
-		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
-		    "the user name is not valid UTF-8");
-	if (cli_has(cli, "--adopt"))
-		json_object_set_new(args, "adopt", json_true());
-	if (cli_has(cli, "--observe"))
-		json_object_set_new(args, "observe", json_true());
-	if (fingerprint != NULL)
-		json_object_set_new(args, "accept_host_key",
-		    json_string(fingerprint));
-	return call(cli, &target, cli_add_site(cli, args), &answer);
+	json_object_update_new(args, json_pack("{s:s, s:b, s:b, s:b}", "name",
+	    name, "replace_node", cli_has(cli, "--replace-node"), "dry_run",
+	    cli_has(cli, "--dry-run"), "wait", cli->wait));
+	return call(cli, cli_add_site(cli, args), &answer);
 }
 
 static int

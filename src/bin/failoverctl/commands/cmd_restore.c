@@ -10,7 +10,6 @@
 #include "../primary_change.h"
 #include "../text.h"
 #include "core/quote.h"
-#include "core/released_text.h"
 #include "core/typed.h"
 #include "lib/clock.h"
 #include "postgres/postgres_restored.h"
@@ -89,18 +88,11 @@ conninfo_of(const json_t *plan, char text[ERRMSG_MAX])
 	    host);
 }
 
-/* Prints what the user should know about a copy that is ready. */
 static void
-print_copy_notes(const json_t *restore)
+print_notes(const json_t *restore)
 {
-	const char *at = released_copy_notes(json_text(restore, "text")), *end;
-
-	for (; at != NULL; at = end) {
-		at += strlen("; ");
-		end = strstr(at, "; ");
-		cli_note("in the copy: %.*s",
-		    end != NULL ? (int)(end - at) : (int)strlen(at), at);
-	}
+	if (is_at(restore, "ready") && json_text(restore, "text")[0] != '\0')
+		cli_note("in the copy: %s", json_text(restore, "text"));
 }
 
 static int
@@ -122,7 +114,7 @@ show(struct cli *cli, json_t *restore)
 	json_object_set(answer.object, "data", restore);
 	(void)cli_finish(cli, &answer);
 	print_last_commit(plan);
-	print_copy_notes(restore);
+	print_notes(restore);
 	if (!cli->json && is_at(restore, "ready"))
 		printf(
 		    "Inspect it on %s, as PostgreSQL's operating system user:\n"
@@ -302,7 +294,7 @@ confirm(struct cli *cli, const json_t *restore, struct answer *answer)
 	if (primary_change_preview_restore(cli, answer) != 0)
 		return -1;
 	print_last_commit(json_object_get(restore, "plan"));
-	print_copy_notes(restore);
+	print_notes(restore);
 	if (major != 0)
 		cli_note(
 		    "WARNING: the copy is of another major version, so every "

@@ -14,7 +14,6 @@
 #include "../text.h"
 #include "../when.h"
 #include "core/pending.h"
-#include "core/released_text.h"
 #include "core/texts.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
@@ -553,7 +552,8 @@ print_remarks(FILE *out, const json_t *data, const struct table_style *style)
 		/* A clone's message already shows its progress. */
 		progress = table_text(json_object_get(node, "rejoin"), "text");
 		if (progress != NULL &&
-		    (message == NULL || !released_shows_progress(message)))
+		    (message == NULL || strcmp(json_text(node, "state"), "cloning") != 0 ||
+ json_number_of(json_object_get(node, "rejoin"), "done_bytes") == 0))
 			table_say(out, style, TONE_NONE, 2, "%s: %s", name,
 			    progress);
 		/* A restart is no advice for a node that would not start again. */

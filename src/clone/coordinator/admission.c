@@ -4,19 +4,22 @@
  * This code must never hand out a certificate before the key is committed as
  * the key of that member.
  */
-#include "membership/admission.h"
+#include "clone/admission.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "clone/clone_job.h"
+#include "lib/allocate.h"
 #include "lib/json_text.h"
-#include "membership/guests.h"
+#include "net/token.h"
 
 struct admission {
 	const struct certificate *signer;
 	struct member member;
 	char cert[PEM_MAX];
+	uint8_t token_hash[KEY_HASH_LEN];
 	admission_done_fn *done;
 	void *arg;
 };
@@ -73,16 +76,18 @@ add_member(struct admission *a)
 
 /*
  * If the member is never added, its clone job needs no cleanup here, because
- * clone_worker.c ends such a job.
+ * clones.c ends such a job.
  */
 static void
 job_begun(void *arg, enum proposal_result result, const char *why)
 {
 	struct admission *a = arg;
+	const struct local *local = a->signer->local;
 
 	if (result != PROPOSAL_APPLIED)
 		end(a, ADMISSION_REFUSED, why);
-	else if (guests_invitation(a->signer->guests, a->member.name) == NULL)
+	else if (state_invitation(&local->state, a->member.name, a->token_hash,
+		     local_wall_us(local)) == NULL)
 		end(a, ADMISSION_REFUSED, "the join token has expired");
 	else
 		add_member(a);
@@ -128,32 +133,22 @@ admission_sign(const struct certificate *signer, const json_t *request,
 	    cert, member->key_hash, errmsg);
 }
 
-static void
-take_site(const struct job *job, char site[NAME_MAX_LEN + 1])
-{
-	json_t *args = json_loads(job->args, 0, NULL);
-
-	snprintf(site, NAME_MAX_LEN + 1, "%s", json_text(args, "site"));
-	json_decref(args);
-}
-
 void
 admission_ask(const struct certificate *signer, const struct job *job,
     const json_t *request, admission_done_fn *done, void *arg)
 {
-	struct admission *a = malloc(sizeof(*a));
+	json_auto_t *args = json_loads(job->args, 0, NULL);
+	struct admission *a = allocate(sizeof(*a));
 	char errmsg[ERRMSG_MAX];
 
-	if (a == NULL) {
-		done(arg, ADMISSION_REFUSED, "out of memory");
-		return;
-	}
 	*a = (struct admission){ .signer = signer,
 		.done = done,
 		.arg = arg,
 		.member.has_data = !job->witness };
 	memcpy(a->member.name, job->name, sizeof(a->member.name));
-	take_site(job, a->member.site);
+	snprintf(a->member.site, sizeof(a->member.site), "%s",
+	    clone_job_read(args).site);
+	token_hash(json_text(request, "secret"), a->token_hash);
 	if (admission_sign(signer, request, &a->member, a->cert, errmsg) != 0)
 		end(a, ADMISSION_REFUSED, errmsg);
 	else if (job->id == 0)

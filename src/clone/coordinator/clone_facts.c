@@ -4,7 +4,7 @@
  * The primary's agent is asked, because only its PostgreSQL knows; the answer
  * is judged on the new host (provision/check_source.c).
  */
-#include "membership/clone_facts.h"
+#include "clone/clone_facts.h"
 
 #include <stdlib.h>
 

@@ -24,7 +24,7 @@ typedef void admission_done_fn(void *arg, enum admission_result result,
  * request, which is {"csr","advertise","pg_advertise"}.  Only the coordinator
  * calls this function, and it may repeat the call for the same key.  A job
  * without an id belongs to a host that joins with a token, and is started
- * first.  done is called once, either from the event loop or before this
+ * first; request then has the token's "secret".  done is called once, either from the event loop or before this
  * function returns.
  */
 void admission_ask(const struct certificate *signer, const struct job *job,

@@ -12,8 +12,12 @@
 enum own_files {
 	OWN_STATE = 1,
 	OWN_SECRETS = 2,
-	OWN_CERTIFICATES = 4
+	OWN_CERTIFICATES = 4,
+	OWN_TRACES = 8 /* logs, caches, sockets and locks */
 };
+
+/* Returns true if the agent makes an entry of that name in state_dir or run_dir. */
+bool own_files_include(const char *name);
 
 /*
  * Fails only if state_dir cannot be read, and logs whatever else has to stay.  A

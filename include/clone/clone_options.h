@@ -1,12 +1,5 @@
 /*
  * clone_options.h - how a copy is to be made, as the operator asked for it.
- *
- * Part of a job's arguments, in the replicated state, as
- *   "copy":{"wal_dir":DIR,"tablespaces":{OLD:NEW,...},"source":NODE,
- *           "max_rate":"32M","compress":"zstd|gzip|none",
- *           "via":"direct|ssh","tunnel_port":N,"verify":bool,
- *           "from_backup":bool}
- * where every key may be missing.
  */
 #ifndef FAILOVERD_CLONE_OPTIONS_H
 #define FAILOVERD_CLONE_OPTIONS_H
@@ -14,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "clone/clone_job.h"
 #include "core/limits.h"
 #include "core/state.h"
 #include "postgres/postgres.h"
@@ -53,8 +47,7 @@ bool	clone_tries_repository(const struct state *state,
 	    const struct member *self, enum backup_choice choice,
 	    bool may_be_last);
 
-struct json_t;
 /* 0, or -1 with errmsg: one of them cannot be. */
-int	clone_options_check(const struct json_t *copy, char *errmsg);
+int	clone_options_check(const struct clone_copy *copy, char *errmsg);
 
 #endif

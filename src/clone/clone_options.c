@@ -1,7 +1,7 @@
 /*
  * clone_options.c - how a copy is to be made, out of a job's arguments.
  */
-#include "execute/clone_options.h"
+#include "clone/clone_options.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -33,31 +33,29 @@ parse_rate(const char *text)
 void
 clone_options_read(const char *args, struct clone_options *options)
 {
-	json_t *object = json_loads(args, 0, NULL);
-	const json_t *copy = json_object_get(object, "copy");
-	json_int_t port = json_number_of(copy, "tunnel_port");
+	json_auto_t *object = json_loads(args, 0, NULL);
+	const struct clone_job job = clone_job_read(object);
+	const struct clone_copy copy = clone_copy_read(job.copy);
 
 	memset(options, 0, sizeof(*options));
-	options->replace = json_flag(object, "replace");
-	options->adopt = json_flag(object, "adopt");
+	options->replace = job.replace;
+	options->adopt = job.adopt;
 	snprintf(options->copy.wal_dir, sizeof(options->copy.wal_dir), "%s",
-	    json_text(copy, "wal_dir"));
-	(void)json_dumpb(json_object_get(copy, "tablespaces"),
-	    options->copy.tablespaces, JOB_ARGS_MAX, JSON_COMPACT);
-	options->copy.max_rate_kb = (unsigned)parse_rate(json_text(copy,
-	    "max_rate"));
+	    copy.wal_dir);
+	(void)json_dumpb(copy.tablespaces, options->copy.tablespaces,
+	    JOB_ARGS_MAX, JSON_COMPACT);
+	options->copy.max_rate_kb = (unsigned)parse_rate(copy.max_rate);
 	snprintf(options->copy.compress, sizeof(options->copy.compress),
-	    "%s", json_text(copy, "compress"));
+	    "%s", copy.compress);
 	snprintf(options->source, sizeof(options->source), "%s",
-	    json_text(copy, "source"));
-	options->tunnel_port = port > 0 && port <= UINT16_MAX ?
-	    (uint16_t)port : 0;
-	options->verify = json_flag(copy, "verify");
-	if (json_flag(copy, "from_backup"))
+	    copy.source != NULL ? copy.source : "");
+	options->tunnel_port = copy.tunnel_port > 0 &&
+	    copy.tunnel_port <= UINT16_MAX ? (uint16_t)copy.tunnel_port : 0;
+	options->verify = copy.verify;
+	if (copy.from_backup)
 		options->backup = BACKUP_ASKED;
-	else if (json_object_get(copy, "source") != NULL)
+	else if (copy.source != NULL)
 		options->backup = BACKUP_DECLINED;
-	json_decref(object);
 }
 
 void
@@ -113,35 +111,29 @@ check_path(const char *what, const char *path, char *errmsg)
 }
 
 int
-clone_options_check(const json_t *copy, char *errmsg)
+clone_options_check(const struct clone_copy *copy, char *errmsg)
 {
 	static const char *const compress[] = { "", "none", "gzip", "zstd" };
 	static const char *const via[] = { "", "direct", "ssh" };
-	const json_t *tablespaces = json_object_get(copy, "tablespaces");
-	const char *text, *old;
+	const char *old;
 	json_t *new;
 
-	text = json_text(copy, "wal_dir");
-	if (text[0] != '\0' && check_path("--wal-dir", text, errmsg) != 0)
+	if (copy->wal_dir[0] != '\0' &&
+	    check_path("--wal-dir", copy->wal_dir, errmsg) != 0)
 		return -1;
-	json_object_foreach((json_t *)(uintptr_t)tablespaces, old, new)
+	json_object_foreach(copy->tablespaces, old, new)
 		if (check_path("tablespace", old, errmsg) != 0 ||
-		    check_path("tablespace", json_is_string(new) ?
-		    json_string_value(new) : "", errmsg) != 0)
+		    check_path("tablespace", json_text(copy->tablespaces, old),
+		    errmsg) != 0)
 			return -1;
-	text = json_text(copy, "max_rate");
-	if (text[0] != '\0' && parse_rate(text) == 0)
-		snprintf(errmsg, ERRMSG_MAX, "--max-rate must be between 32k "
-		    "and 1024M per second, not \"%.64s\"", text);
-	else if (!text_is_among(text = json_text(copy, "compress"), compress,
-	    COUNT_OF(compress)))
-		snprintf(errmsg, ERRMSG_MAX, "--compress must be zstd, gzip or "
-		    "none, not \"%.64s\"", text);
-	else if (!text_is_among(text = json_text(copy, "via"), via,
-	    COUNT_OF(via)))
-		snprintf(errmsg, ERRMSG_MAX, "--via must be direct or ssh, not "
-		    "\"%.64s\"", text);
-	else
-		return 0;
-	return -1;
+	if (copy->max_rate[0] != '\0' && parse_rate(copy->max_rate) == 0)
+		return fail(errmsg, "--max-rate must be between 32k and 1024M "
+		    "per second, not \"%.64s\"", copy->max_rate);
+	if (!text_is_among(copy->compress, compress, COUNT_OF(compress)))
+		return fail(errmsg, "--compress must be zstd, gzip or none, not "
+		    "\"%.64s\"", copy->compress);
+	if (!text_is_among(copy->via, via, COUNT_OF(via)))
+		return fail(errmsg, "--via must be direct or ssh, not "
+		    "\"%.64s\"", copy->via);
+	return 0;
 }
