@@ -100,8 +100,9 @@ plain		= $(if $(filter $(LABORIOUS:%=%_test.o),$(@F)),,$(PLAIN))
 obj/regress/unit/%.o obj/mutants/regress/unit/%.o obj/regress/fuzz/%.o: \
     CFLAGS += $(plain)
 # With sanitizers the same holds for all code that the simulator does not run.
-RARELY_RUN	= $(addprefix src/,backup clients configuration control health \
-		  host membership pgbackrest postgres status takeover upgrade \
+RARELY_RUN	= $(addprefix src/,alarms backup checks clients clone \
+		  configuration control health host membership outages window \
+		  pgbackrest postgres status takeover upgrade \
 		  web $(addprefix bin/,$(filter-out failoverd,$(PROGRAMS))))
 $(RARELY_RUN:%=obj/%/%.o): CFLAGS += $(if $(SANITIZERS),$(PLAIN))
 

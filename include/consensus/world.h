@@ -4,7 +4,7 @@
  *
  * Consensus, the lease, the coordinator and the execution of orders reach the
  * clock, the disk, peers, PostgreSQL and the guard only through this table.
- * failoverd implements the table with libuv and libpq (src/bin/failoverd/host_world.c),
+ * failoverd implements the table with libuv and libpq (src/agent/host_world.c),
  * and the simulator with its model (regress/sim), so both run the same object
  * files.
  *

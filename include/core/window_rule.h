@@ -30,7 +30,7 @@ struct window_step {
 	uint32_t member_id; /* For settings and a drill, it is the primary. */
 };
 
-/* The row stores the numbers in this order, and then the text. */
+/* A row of SECTION_WINDOW stores this; window_rule.c has its format. */
 struct window_record {
 	/* The last round: its window, and the state when it began. */
 	int64_t opens_s, epoch, first_job_id;

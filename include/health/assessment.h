@@ -11,11 +11,10 @@
 
 #include "core/alarm_rule.h"
 #include "core/site_forecast.h"
-#include "health/check.h"
+#include "checks/check.h"
 #include "lib/agent_parts.h"
 #include "lib/ip_address.h"
 
-#define FINDING_SUBJECT_MAX 200
 #define FINDING_TEXT_SIZE   (TEXT_MAX_LEN + CHECK_FIX_MAX + NAME_MAX_LEN + 8)
 
 /* No command waits for the work, for example because it may take hours. */

@@ -7,6 +7,7 @@
 
 #include "core/monotime.h"
 
+struct alarms;
 struct json_t;
 struct report;
 
@@ -34,6 +35,8 @@ struct control_calls {
 	bool (*replace)(void *arg);
 	/* Returns why the last attempt to replace the binary failed, or "". */
 	const char *(*replace_failure)(void *arg);
+	/* Returns why the last alarm could not be sent, or NULL. */
+	const char *(*alarm_failure)(const struct alarms *alarms);
 	/* Makes the agent exit with status 0 at the given time. */
 	void (*stop_at)(void *arg, monotime_t when);
 	/*

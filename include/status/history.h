@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "health/outage_keeper.h"
+#include "outages/outage_keeper.h"
 
 /*
  * Returns the given epoch in detail.  If epoch is 0, returns a summary of the

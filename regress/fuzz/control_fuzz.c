@@ -11,7 +11,7 @@
 
 #include "../fixtures/golden.h"
 #include "backup/backups.h"
-#include "health/check.h"
+#include "checks/check.h"
 #include "execute/configuration_keeper.h"
 #include "execute/drift_watch.h"
 #include "core/forecast_run.h"
@@ -20,7 +20,7 @@
 #include "fuzz.h"
 #include "host/provision.h"
 #include "lib/workers.h"
-#include "health/outage_keeper.h"
+#include "outages/outage_keeper.h"
 #include "status/event_log.h"
 #include "status/curves_keep.h"
 
@@ -353,14 +353,21 @@ workers_queue(uv_loop_t *loop, enum workers_kind kind, uv_work_t *work,
 	return 0;
 }
 
-void
-check_node(struct checker *a, bool often, check_done_fn *done, void *arg)
+struct check_question
+check_begin(struct checker *a, bool often)
 {
-	static const struct check_facts facts;
-
 	(void)a;
-	(void)often;
-	done(arg, &facts);
+	return (struct check_question){ .awaits_proofs = !often };
+}
+
+bool
+check_collect(struct checker *a, struct check_question *question,
+    struct check_facts *facts)
+{
+	(void)a;
+	(void)question;
+	*facts = (struct check_facts){ 0 };
+	return true;
 }
 
 static bool

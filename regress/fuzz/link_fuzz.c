@@ -12,7 +12,7 @@
 #include <stdlib.h>
 
 #include "../fixtures/golden.h"
-#include "../../src/bin/failoverd/agent.h"
+#include "agent/agent.h"
 #include "membership/membership.h"
 #include "net/wire.h"
 #include "membership/secrets.h"

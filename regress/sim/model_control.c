@@ -14,7 +14,7 @@
 #include "../../src/control/control_losses.h"
 #include "../../src/control/control_pending.h"
 #include "../../src/control/warm_cache.h"
-#include "health/check.h"
+#include "checks/check.h"
 #include "site.h"
 
 static struct control_host {

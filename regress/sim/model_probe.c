@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../src/bin/failoverd/path_watch.h"
+#include "agent/path_watch.h"
 #include "../../src/execute/fence/server_tasks.h"
 #include "../../src/postgres/sql/probe_internal.h"
 #include "lib/fail.h"

@@ -9,8 +9,8 @@
 
 #include <stdlib.h>
 
-#include "../../src/bin/failoverd/services.h"
-#include "../../src/bin/failoverd/shutdown.h"
+#include "agent/services.h"
+#include "agent/shutdown.h"
 
 static struct services services[NODES_MAX];
 

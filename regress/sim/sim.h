@@ -34,7 +34,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "../../src/bin/failoverd/agent.h"
+#include "agent/agent.h"
 #include "../../src/execute/execute_internal.h"
 #include "core/durability.h"
 #include "execute/archiver.h"

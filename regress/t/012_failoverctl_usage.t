@@ -693,7 +693,7 @@ sub test_requests
 	}
 	is_deeply(sent('clone-standby', 'n2.example.org')->{args}, {
 	    host => 'n2.example.org', port => 22, user => 'postgres',
-	    name => 'n2', conf => {}, copy => {}, replace => $no,
+	    name => 'n2', conf => {}, copy => {},
 	    replace_node => $no, dry_run => $no,
 	    wait => $yes }, 'clone-standby: defaults');
 	is_deeply(sent('clone-standby', 'pg@[::1]:2222', '--name', 'n3',

@@ -189,7 +189,7 @@ if (-e "$dir/refuse-start") {
 }
 my \$path = "\$conf{run_dir}/control.sock";
 unlink \$path;
-for my \$name ('state.1', 'incarnation', 'events.log') {
+for my \$name ('state.1', 'incarnation', 'events') {
 	open my \$out, '>', "\$conf{state_dir}/\$name" or die "\$name: \$!\\n";
 }
 mkdir "\$conf{state_dir}/secrets", 0700;

@@ -34,9 +34,10 @@ like("@said", qr/pgbouncer_admin.*gateway/s, '... and the way on is named');
 $n1->kill9('host');
 $n1->start;
 ok($t->wait_finding('pgbouncer', 'n1'), 'an agent that has to start reports the pool');
+ok($t->wait_status(sub { $_[0]{health} eq 'degraded' }, 60, 'a primary'),
+    '... as the only fault');
 is($n1->psql('SELECT pg_is_in_recovery()'), 'f', '... and runs the primary');
 ($exit, @said) = $t->ctl('status');
-is($exit, 1, 'the cluster is degraded');
 unlike("@said", qr/hidden/, 'the password is not shown');
 
 append_to_conf(qq{pgbouncer_admin = "";\npgbouncer_ini = "/a";\n});

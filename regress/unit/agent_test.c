@@ -5,7 +5,7 @@
  * callbacks of the other, as a link would.  The store is a real one, the
  * guard is the other end of a socket.
  */
-#include "../../src/bin/failoverd/agent.h"
+#include "agent/agent.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../../src/bin/failoverd/host_world.h"
+#include "agent/host_world.h"
 #include "../../src/execute/start_internal.h"
 #include "execute/execute.h"
 #include "lib/file.h"

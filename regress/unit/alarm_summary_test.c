@@ -1,7 +1,7 @@
 /*
  * alarm_summary_test.c - tests which findings of a status are news for an alarm.
  */
-#include "../../src/health/verdict/alarm_internal.h"
+#include "../../src/alarms/alarm_internal.h"
 
 #include "cluster_agent.h"
 #include "health/status_warn.h"

@@ -2,7 +2,7 @@
  * check_judge_test.c - a good node passes everything; every single thing that
  * can be wrong is found, at its level, and named with its fix.
  */
-#include "health/check.h"
+#include "checks/check.h"
 
 #include <stdlib.h>
 #include <string.h>

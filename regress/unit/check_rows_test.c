@@ -1,7 +1,7 @@
 /*
  * check_rows_test.c - tests which rows of the check query are cached.
  */
-#include "../../src/health/check_rows.h"
+#include "../../src/checks/check_rows.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  */
 #define raftio_may_decide test_may_decide
 /* NOLINTNEXTLINE(bugprone-suspicious-include) */
-#include "../../src/health/check_watch.c"
+#include "../../src/checks/check_watch.c"
 
 #include "cluster.h"
 

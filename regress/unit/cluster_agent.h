@@ -8,11 +8,12 @@
 #define FAILOVERD_CLUSTER_AGENT_H
 
 #include "../../src/consensus/raftio_internal.h"
-#include "../../src/health/checker.h"
+#include "../../src/checks/checker.h"
+#include "alarms/alarm.h"
 #include "cluster.h"
 #include "consensus/coordinator.h"
 #include "core/shorten.h"
-#include "health/outage_keeper.h"
+#include "outages/outage_keeper.h"
 #include "membership/membership.h"
 
 static struct {
@@ -90,6 +91,7 @@ agent_start(void)
 	agent.world.now = agent_now;
 	agent.world.wall_us = agent_wall_us;
 	agent.calls.report = agent_report;
+	agent.calls.alarm_failure = alarms_failure;
 	agent.raftio.world = agent.local.world = &agent.world;
 	agent.local.raftio = &agent.raftio;
 	agent.raftio.state = &agent.local.state;

@@ -1,9 +1,9 @@
 /*
  * coordinate_test.c - what is proposed in vain is not proposed without end.
  */
-#include "../../src/bin/failoverd/coordinate.c"
+#include "../../src/agent/coordinate.c"
 
-#include "../../src/bin/failoverd/host_world.h"
+#include "agent/host_world.h"
 #include "tap.h"
 
 static void

@@ -21,8 +21,8 @@ my @layers = qw(core core/raft core/state core/health core/decide core/node lib
     host takeover guard net consensus postgres postgres/wal postgres/data
     postgres/config postgres/sql takeover/server configuration upgrade clone
     execute/fence execute/tasks execute pgbackrest membership clone/coordinator
-    backup health
-    clients health/verdict status web control preload);
+    backup checks outages window health clients health/verdict alarms status web
+    control agent preload);
 # Programs may use every layer, and nothing may use them.
 my @programs = map { 'bin/' . basename($_) } glob "$source/src/bin/*";
 
@@ -189,7 +189,7 @@ my @reserved = (
 	    guard/guard_start.c bin/failoverd/process_one.c) ],
 	[ 'posix_spawnp?', 'execute/fence/guard_link.c' ],
 	# Tasks and requests have lifetimes of their own; see lib/background.h.
-	[ 'workers_queue', qw(lib/background.c bin/failoverd/host_world.c
+	[ 'workers_queue', qw(lib/background.c agent/host_world.c
 	    control/request_wait.c) ],
 	# All but the first poll their connections.
 	[ 'PQ(?:connect(?:db|Start|Poll)|ping|setdb|reset)\w*',
@@ -216,7 +216,7 @@ for (@reserved) {
 my $view = qr/pg_(?:file_settings|hba_file_rules|locks|prepared_xacts
     |replication_slots|stat_(?!get_|file|tmp|statements\|)\w+)/x;
 my $left_out = qr{^src/(?:takeover/|bin/failover-(?:upgrade|backup)/
-    |postgres/data/since_initdb|health/check_judge)}x;
+    |postgres/data/since_initdb|checks/check_judge)}x;
 none('no statement reads a view in place of its function', map {
 	my $path = $_;
 	my $banned = $path =~ $left_out ? qr/pg_settings/ : qr/pg_settings|$view/;

@@ -4,7 +4,7 @@
  */
 #include "cluster.h"
 #include "core/texts.h"
-#include "health/window_keeper.h"
+#include "window/window_keeper.h"
 #include "lib/clock.h"
 
 #define YEAR_2027 INT64_C(1798761600)

@@ -2,7 +2,7 @@
  * other_slots_test.c - tests the coordinator's orders about replication slots
  * that do not belong to failoverd, given the slots that the members report.
  */
-#include "health/other_slots.h"
+#include "checks/other_slots.h"
 
 #include <stdlib.h>
 

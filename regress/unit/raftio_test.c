@@ -16,7 +16,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "../../src/bin/failoverd/host_world.h"
+#include "agent/host_world.h"
 #include "lib/workers.h"
 #include "../../src/consensus/raftio_internal.h"
 #include "lib/log.h"

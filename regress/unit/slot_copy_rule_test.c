@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-#include "health/xmin_holders.h"
+#include "checks/xmin_holders.h"
 #include "tap.h"
 
 #ifdef MUTANTS

@@ -4,7 +4,7 @@
  */
 #include "health/status_warn.h"
 
-#include "../../src/health/checker.h"
+#include "../../src/checks/checker.h"
 #include "cluster.h"
 #include "consensus/coordinator.h"
 #include "wrap.h"

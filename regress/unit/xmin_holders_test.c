@@ -2,7 +2,7 @@
  * xmin_holders_test.c - tests which slots are cleared and which holders of an
  * xmin cause a warning.
  */
-#include "health/xmin_holders.h"
+#include "checks/xmin_holders.h"
 
 #include <string.h>
 

@@ -16,7 +16,7 @@
 #include "core/texts.h"
 #include "execute/server.h"
 #include "execute/server_certificate.h"
-#include "health/check.h"
+#include "checks/check.h"
 #include "lib/fail.h"
 #include "lib/ip_address.h"
 #include "lib/json_text.h"

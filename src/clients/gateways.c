@@ -19,7 +19,7 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "gateway_facts.h"
-#include "health/check.h"
+#include "checks/check.h"
 #include "health/status_warn.h"
 #include "lib/clock.h"
 #include "lib/ip_address.h"

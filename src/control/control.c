@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "control_internal.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/directory.h"
 #include "lib/log.h"
@@ -164,11 +165,7 @@ request_memory(struct request *r, size_t size)
 {
 	wipe_memory(r);
 	r->memory_size = size;
-	r->memory = calloc(1, size);
-	if (r->memory != NULL)
-		return r->memory;
-	request_answer(r, EXIT_CANNOT_TELL, NULL, "out of memory");
-	return NULL;
+	return r->memory = allocate(size);
 }
 
 static void
@@ -414,12 +411,9 @@ take_request(struct control *control, const char *node,
 	json_t *line;
 
 	line = json_loadb((const char *)request->text, request->len, 0, NULL);
-	r = calloc(1, sizeof(*r));
-	if (r == NULL || line == NULL) {
-		json_decref(line);
-		free(r);
+	if (line == NULL)
 		return;
-	}
+	r = allocate(sizeof(*r));
 	request_link(r, control);
 	r->remote_id = request->id;
 	r->said_at = r->local->now;
@@ -445,15 +439,14 @@ static void
 ask(struct control *control, const char *node, const char *cmd, json_t *args,
     control_answer_fn *answer, void *arg, json_t *kept_answer)
 {
-	struct request *r = calloc(1, sizeof(*r));
-	json_t *line = agent_request(cmd, args);
+	json_auto_t *line = agent_request(cmd, args);
+	struct request *r;
 
-	if (r == NULL || line == NULL) {
-		free(r);
-		json_decref(line);
+	if (line == NULL) {
 		answer(arg, NULL);
 		return;
 	}
+	r = allocate(sizeof(*r));
 	request_link(r, control);
 	r->closed = true;
 	r->kept_answer = json_incref(kept_answer);
@@ -469,7 +462,6 @@ ask(struct control *control, const char *node, const char *cmd, json_t *args,
 		if (send_request(r, node) != 0)
 			give_answer(r, NULL);
 	}
-	json_decref(line);
 }
 
 void
@@ -695,9 +687,7 @@ on_connection(uv_stream_t *server, int status)
 
 	if (status != 0)
 		return;
-	r = calloc(1, sizeof(*r));
-	if (r == NULL)
-		return;
+	r = allocate(sizeof(*r));
 	request_link(r, control);
 	uv_pipe_init(r->local->loop, &r->pipe, 0);
 	r->pipe.data = r;
@@ -816,10 +806,8 @@ watch_socket(struct control *control)
 struct control *
 control_start(const struct control_parts *parts, char *errmsg)
 {
-	struct control *control = calloc(1, sizeof(*control));
+	struct control *control = allocate(sizeof(*control));
 
-	if (control == NULL)
-		return NULL;
 	control->parts = *parts;
 	snprintf(control->path, sizeof(control->path), "%s/control.sock",
 	    parts->local->conf.run_dir);

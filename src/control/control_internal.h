@@ -109,7 +109,6 @@ struct request *request_find_sibling(const struct request *r,
 bool	request_release(struct request *r);
 /*
  * Replaces r->memory by zeroed memory, which is wiped and freed with the request.
- * Returns NULL after answering the request.
  */
 void	*request_memory(struct request *r, size_t size);
 /* Runs cmd on any node, and copies its result line into "into". */

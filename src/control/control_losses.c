@@ -53,8 +53,6 @@ control_inventory(struct request *r)
 {
 	struct inventory_call *call = request_memory(r, sizeof(*call));
 
-	if (call == NULL)
-		return;
 	if (!request_has_postgres(r)) {
 		request_data(r, failed_inventory("PostgreSQL is not running"));
 		return;

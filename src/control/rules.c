@@ -18,7 +18,7 @@
 #include "core/run.h"
 #include "core/step.h"
 #include "execute/hooks.h"
-#include "health/finding_table.h"
+#include "checks/finding_table.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
 #include "lib/log.h"

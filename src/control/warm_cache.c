@@ -80,8 +80,7 @@ control_cache(struct request *r)
 		request_data(r, MESSAGE_JSON_OF(cache_message, .list = ""));
 		return;
 	}
-	if ((call = request_memory(r, sizeof(*call))) == NULL)
-		return;
+	call = request_memory(r, sizeof(*call));
 	call->pg = r->server->pg;
 	call->bytes_per_s = r->local->state.settings.warm_rate_bytes;
 	if (strcmp(r->cmd, READ) == 0)

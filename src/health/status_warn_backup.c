@@ -12,7 +12,7 @@
 #include "core/liveness.h"
 #include "core/typed.h"
 #include "execute/archiver.h"
-#include "health/check_backups.h"
+#include "checks/check_backups.h"
 #include "lib/clock.h"
 
 /* Some WAL files are briefly overdue after every failover. */

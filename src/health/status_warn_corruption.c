@@ -5,7 +5,7 @@
 #include "consensus/coordinator.h"
 #include "core/corruption.h"
 #include "core/primary_health.h"
-#include "health/check.h"
+#include "checks/check.h"
 #include "health/status_warn.h"
 #include "lib/agent_parts.h"
 

@@ -13,7 +13,7 @@
 #include "core/rejoin.h"
 #include "core/rejoin_phase.h"
 #include "core/tags.h"
-#include "health/check_round.h"
+#include "checks/check_round.h"
 #include "host/launch.h"
 #include "host/service.h"
 #include "membership/peer_list.h"

@@ -17,8 +17,8 @@
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "core/tags.h"
-#include "health/check_round.h"
-#include "health/outage_keeper.h"
+#include "checks/check_round.h"
+#include "outages/outage_keeper.h"
 #include "membership/forming.h"
 
 /* A shorter wait of commits would be over before anybody has read of it. */

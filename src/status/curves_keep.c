@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "curves_measure.h"
-#include "health/outage_keeper.h"
+#include "outages/outage_keeper.h"
 
 /*
  * Interval between fetches.  At most this much data is lost if the coordinator

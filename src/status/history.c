@@ -7,7 +7,7 @@
 
 #include "consensus/local.h"
 #include "core/shorten.h"
-#include "health/history_outages.h"
+#include "outages/history_outages.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
 #include "status/event_log.h"

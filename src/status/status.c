@@ -12,7 +12,6 @@
 #include "clients/gateways.h"
 #include "core/durability.h"
 #include "core/end_of_life.h"
-#include "health/window_keeper.h"
 #include "lib/json_text.h"
 #include "status_internal.h"
 

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "health/check.h"
+#include "checks/check.h"
 #include "clients/gateways.h"
 #include "consensus/coordinator.h"
 #include "core/backup_outcome.h"

@@ -31,7 +31,7 @@
 #include "lib/secret.h"
 #include "lib/secret_file.h"
 #include "lib/version.h"
-#include "loop_disk.h"
+#include "agent/loop_disk.h"
 #include "membership/bootstrap.h"
 #include "membership/node_defaults.h"
 #include "net/control.h"
@@ -40,8 +40,8 @@
 #include "postgres/first_data.h"
 #include "process_one.h"
 #include "server_log.h"
-#include "services.h"
-#include "shutdown.h"
+#include "agent/services.h"
+#include "agent/shutdown.h"
 
 #define NICENESS	(-10)
 #define DRAIN_MS	5000 /* for the workers, when the agent ends */

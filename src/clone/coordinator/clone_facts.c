@@ -10,6 +10,7 @@
 
 #include "clone_includes.h"
 #include "configuration/rule_list.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/log.h"
 #include "postgres/postgres_tls.h"
@@ -124,13 +125,13 @@ clone_facts_here(struct server *server, clone_facts_fn *done, void *arg)
 	const char *const files[] = { server->pg.config_file,
 	    server->pg.user_hba_file, server->pg.ident_file,
 	    server->pg.state_dir };
-	struct asking *asking = server->probe != NULL ?
-	    calloc(1, sizeof(*asking)) : NULL;
+	struct asking *asking;
 
-	if (asking == NULL) {
+	if (server->probe == NULL) {
 		done(arg, NULL);
 		return;
 	}
+	asking = allocate(sizeof(*asking));
 	asking->done = done;
 	asking->arg = arg;
 	asking->loop = server->local->loop;
@@ -162,11 +163,11 @@ clone_facts_ask(struct server *server, const struct node_asker *asker,
 		clone_facts_here(server, done, arg);
 		return;
 	}
-	asking = primary != NULL ? calloc(1, sizeof(*asking)) : NULL;
-	if (asking == NULL) {
+	if (primary == NULL) {
 		done(arg, NULL);
 		return;
 	}
+	asking = allocate(sizeof(*asking));
 	asking->done = done;
 	asking->arg = arg;
 	node_ask(asker, primary, "clone-facts",

@@ -1,44 +1,41 @@
 /*
  * check_control.c - the command `check`, and what this node answers to it.
  */
-#include "health/check_backups.h"
-#include "health/check_round.h"
+#include "checks/check_backups.h"
+#include "checks/check_round.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "../control_internal.h"
-#include "health/other_slots.h"
+#include "checks/other_slots.h"
 #include "health/status_warn.h"
 
 /* ---- of this node, for whoever asks ---- */
 
 static void
-local_done(void *arg, const struct check_facts *facts)
+answer_local(struct request *r)
 {
-	struct request *r = arg;
-	const int64_t *received_us = r->memory;
+	struct check_question *question = r->memory;
+	struct check_facts facts;
 
-	other_slots_follow(r->server, facts, json_object_get(r->args,
+	if (!check_collect(r->parts->checker, question, &facts))
+		return;
+	other_slots_follow(r->server, &facts, json_object_get(r->args,
 	    "orders"));
-	if (!request_release(r))
-		request_data(r,
-		    check_answer(r->parts->checker, facts, *received_us));
+	request_data(r, check_answer(r->parts->checker, &facts,
+	    question->asked_us));
 }
 
 static void
 check_local(struct request *r)
 {
-	int64_t *received_us = request_memory(r, sizeof(*received_us));
+	struct check_question *question = request_memory(r, sizeof(*question));
 
-	if (received_us == NULL)
-		return;
-	*received_us = clock_wall_us();
 	if (request_flag_arg(r, "no_backups"))
 		check_backups_decline(r->parts->checker);
-	r->pending++;
-	check_node(r->parts->checker, request_flag_arg(r, "often"), local_done,
-	    r);
+	*question = check_begin(r->parts->checker, request_flag_arg(r, "often"));
+	request_wait(r, answer_local);
 }
 
 /* ---- of every member ---- */
@@ -113,10 +110,6 @@ status_answered(void *arg, json_t *line)
 	if (request_release(r))
 		return;
 	nodes = json_object_get(r->args, "round");
-	if (nodes == NULL) {
-		request_answer(r, EXIT_CANNOT_TELL, NULL, "out of memory");
-		return;
-	}
 	add_from_status(nodes, status);
 	shown = json_array();
 	json_array_foreach(nodes, i, node) {

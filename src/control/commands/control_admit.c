@@ -139,8 +139,7 @@ control_rotate_join_secret(struct request *r)
 		    "run failoverctl agent-restart.",
 		    "this node has no join secret");
 	else if (control_reads_join_secret(r)) {
-		if ((reading = request_memory(r, sizeof(*reading))) == NULL)
-			return;
+		reading = request_memory(r, sizeof(*reading));
 		reading->conf = r->local->conf;
 		request_in_worker(r, WORKERS_CONFIG, read_secret,
 		    secret_was_read);
@@ -208,8 +207,9 @@ read_applicant(struct request *r, struct applicant *applicant)
 		    "Check \"cluster\" and \"peers\" in failoverd.conf.",
 		    "the peers belong to cluster \"%s\"",
 		    r->local->state.cluster);
-	if (!request_checks_name(r, name) || request_memory(r, PEM_MAX) == NULL)
+	if (!request_checks_name(r, name))
 		return false;
+	request_memory(r, PEM_MAX);
 	shorten_copy(member->name, sizeof(member->name), name);
 	if (site_parse(request_text_arg(r, "site"), member->site, errmsg) !=
 		0 ||

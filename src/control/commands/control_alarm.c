@@ -3,7 +3,7 @@
  */
 #include "../control_internal.h"
 #include "execute/hooks.h"
-#include "health/alarm.h"
+#include "alarms/alarm.h"
 
 static void
 hook_ended(void *arg, json_t *programs, const char *problem)

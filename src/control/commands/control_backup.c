@@ -12,8 +12,8 @@
 
 #include "../control_internal.h"
 #include "backup/backups.h"
-#include "health/check_backups.h"
-#include "health/check_round.h"
+#include "checks/check_backups.h"
+#include "checks/check_round.h"
 #include "status/status.h"
 
 static unsigned

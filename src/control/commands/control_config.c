@@ -16,7 +16,7 @@
 #include "core/archive_command.h"
 #include "core/decide.h"
 #include "core/texts.h"
-#include "health/check_round.h"
+#include "checks/check_round.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/settings_json.h"

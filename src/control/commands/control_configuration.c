@@ -115,8 +115,6 @@ answer_in_worker(struct request *r, const json_t *id,
 {
 	struct file_request *f = request_memory(r, sizeof(*f));
 
-	if (f == NULL)
-		return;
 	f->answer = answer;
 	f->args = r->args;
 	f->pg = r->server->pg;

@@ -199,8 +199,6 @@ give_back(struct request *r)
 	struct giving *g = request_memory(r, sizeof(*g));
 	json_t *repositories = NULL;
 
-	if (g == NULL)
-		return;
 	request_wait(r, NULL);
 	g->pg = r->server->pg;
 	g->conf = r->local->conf;

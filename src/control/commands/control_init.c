@@ -9,7 +9,7 @@
 #include "core/sites.h"
 #include "core/texts.h"
 #include "execute/execute.h"
-#include "health/check_backups.h"
+#include "checks/check_backups.h"
 #include "host/provision.h"
 #include "lib/directory.h"
 #include "lib/fail.h"

@@ -142,9 +142,9 @@ control_invite(struct request *r)
 	}
 	request_new_command(&command, CMD_INVITE);
 	if ((name[0] != '\0' && !request_checks_name(r, name)) ||
-	    !request_new_site(r, command.u.invitation.site) ||
-	    (token = request_memory(r, sizeof(*token))) == NULL)
+	    !request_new_site(r, command.u.invitation.site))
 		return;
+	token = request_memory(r, sizeof(*token));
 	if (fill_token(r, token, errmsg) != 0) {
 		request_refuse(r, NULL, "%s", errmsg);
 		return;
@@ -200,8 +200,6 @@ control_join(struct request *r)
 	uint8_t hash[KEY_HASH_LEN];
 	struct job *job = request_memory(r, sizeof(*job));
 
-	if (job == NULL)
-		return;
 	token_hash(request_text_arg(r, "secret"), hash);
 	invitation = state_invitation(&r->local->state,
 	    request_text_arg(r, "node"), hash, clock_wall_us());

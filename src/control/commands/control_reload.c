@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "../control_internal.h"
-#include "health/check.h"
+#include "checks/check.h"
 #include "core/shorten.h"
 #include "execute/execute.h"
 #include "postgres/probe.h"

@@ -19,7 +19,7 @@
 #include "core/shorten.h"
 #include "core/tags.h"
 #include "core/texts.h"
-#include "lib/window_messages.h"
+#include "window/window_messages.h"
 
 /* What is to be restarted. */
 struct restart {

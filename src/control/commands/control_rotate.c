@@ -12,7 +12,7 @@
 
 #include "../control_internal.h"
 #include "core/texts.h"
-#include "health/check.h"
+#include "checks/check.h"
 #include "lib/file.h"
 #include "membership/certificate.h"
 #include "membership/secrets.h"
@@ -107,8 +107,7 @@ ask_primary(struct request *r, const struct member *primary)
 	struct login *login = request_memory(r, sizeof(*login));
 	char errmsg[ERRMSG_MAX];
 
-	if (login != NULL &&
-	    conf_split_address(primary->pg_address, "5432", login->pg.host,
+	if (conf_split_address(primary->pg_address, "5432", login->pg.host,
 		sizeof(login->pg.host), login->pg.port, sizeof(login->pg.port),
 		errmsg) == 0 &&
 	    password_read(&r->local->conf, login->password,
@@ -385,8 +384,6 @@ rotate_secret(struct request *r, unsigned kind)
 		return;
 	}
 	m = request_memory(r, sizeof(*m));
-	if (m == NULL)
-		return;
 	m->local = r->local;
 	m->secret.kind = (uint8_t)kind;
 	memcpy(m->provision_program, r->membership->provision_program,

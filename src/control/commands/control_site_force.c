@@ -360,8 +360,6 @@ judge_answers(struct request *r)
 	}
 	answers = request_memory(r,
 	    (json_object_size(lines) + 1) * sizeof(*answers));
-	if (answers == NULL)
-		return;
 	json_object_foreach(lines, node, line)
 		if (json_number_of(line, "exit") == EXIT_DONE)
 			count += force_answer_read(r->local,

@@ -86,8 +86,6 @@ control_support(struct request *r)
 		return;
 	}
 	part = request_memory(r, sizeof(*part));
-	if (part == NULL)
-		return;
 	if (strcmp(file, "recent.log") == 0) {
 		part->next = (uint64_t)json_number_of(r->args, "from");
 		part->len = log_kept(&part->next, part->log, PART_MAX);

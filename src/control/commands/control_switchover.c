@@ -17,7 +17,7 @@
 #include "core/node_commands.h"
 #include "core/shorten.h"
 #include "core/texts.h"
-#include "health/check_tls.h"
+#include "checks/check_tls.h"
 #include "status/explain.h"
 
 #define AHEAD_MAX_S (30 * 24 * 3600)

@@ -9,7 +9,7 @@
 
 #include "../control_internal.h"
 #include "core/texts.h"
-#include "health/check_tls.h"
+#include "checks/check_tls.h"
 #include "lib/json_text.h"
 #include "net/server_ca.h"
 #include "postgres/postgres_tls.h"

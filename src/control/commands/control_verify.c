@@ -8,7 +8,7 @@
 #include "core/corruption.h"
 #include "core/shorten.h"
 #include "execute/page_watch.h"
-#include "health/check.h"
+#include "checks/check.h"
 #include "lib/clock.h"
 
 /* Rounds may be long, but at most ten seconds apart while the server answers. */

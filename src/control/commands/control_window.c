@@ -7,8 +7,8 @@
 #include "../control_forecast.h"
 #include "../control_internal.h"
 #include "../losses.h"
-#include "health/window_keeper.h"
-#include "lib/window_messages.h"
+#include "window/window_keeper.h"
+#include "window/window_messages.h"
 
 /* failoverctl repeats its request every second, and the timer every minute. */
 #define WISH_MS	  10000

@@ -17,7 +17,7 @@
 #include "decide_internal.h"
 
 #define KEY	  "round"
-#define NUMBERS	  (offsetof(struct window_record, stopped) / sizeof(int64_t))
+#define NUMBERS (17 + 2 * MEMBERS_MAX)
 #define TRIES_MAX 2
 
 struct window_round {
@@ -28,17 +28,41 @@ struct window_round {
 	int64_t now_s;
 };
 
+/* The row has these numbers in this order, which is a stored format. */
+static void
+list_numbers(struct window_record *record, int64_t *numbers[NUMBERS])
+{
+	struct window_turn *turn = &record->turn;
+	int64_t *const first[] = { &record->opens_s, &record->epoch,
+		&record->first_job_id, &turn->member_id, &turn->ticket,
+		&turn->boot, &turn->until_s, &turn->is_now, &turn->ends_with_boot,
+		&turn->is_taken, &turn->is_done };
+	int64_t *const last[] = { &record->failed_member_id,
+		&record->failed_ticket, &record->checksums.of_all,
+		&record->checksums.announced_s, &record->checksums.step,
+		&record->checksums.begun_s };
+
+	static_assert(COUNT_OF(first) + COUNT_OF(last) + 2 * MEMBERS_MAX == NUMBERS);
+	memcpy(numbers, first, sizeof(first));
+	numbers += COUNT_OF(first);
+	for (size_t i = 0; i < MEMBERS_MAX; i++) {
+		*numbers++ = &record->nodes[i].windows;
+		*numbers++ = &record->nodes[i].tries;
+	}
+	memcpy(numbers, last, sizeof(last));
+}
+
 void
 window_read_record(const struct state *state, struct window_record *record)
 {
-	int64_t numbers[NUMBERS];
+	int64_t *numbers[NUMBERS];
 	struct section_row row;
 	char *text = row.value;
 
 	(void)section_find(&state->sections, SECTION_WINDOW, KEY, &row);
+	list_numbers(record, numbers);
 	for (size_t i = 0; i < NUMBERS; i++)
-		numbers[i] = strtoll(text, &text, 10);
-	memcpy(record, numbers, sizeof(numbers));
+		*numbers[i] = strtoll(text, &text, 10);
 	text = strchr(text, ';');
 	shorten_copy(record->stopped, sizeof(record->stopped),
 	    text != NULL ? text + 1 : "");
@@ -50,14 +74,14 @@ store(struct window_round *r, const char *format, ...)
 {
 	struct command *command = &r->move->command;
 	struct section_row *row = &command->u.row;
-	int64_t numbers[NUMBERS];
+	int64_t *numbers[NUMBERS];
 
 	command->type = CMD_SECTION;
 	*row = (struct section_row){ .tag = SECTION_WINDOW, .key = KEY };
-	memcpy(numbers, &r->record, sizeof(numbers));
+	list_numbers(&r->record, numbers);
 	for (size_t i = 0; i < NUMBERS; i++)
 		text_append(row->value, sizeof(row->value), "%lld ",
-		    (long long)numbers[i]);
+		    (long long)*numbers[i]);
 	text_append(row->value, sizeof(row->value), ";%s", r->record.stopped);
 	SHORTEN_ARGUMENTS(command->why, sizeof(command->why), format);
 	return true;

@@ -10,9 +10,7 @@
 #include "consensus/coordinator.h"
 #include "core/copies.h"
 #include "core/primary_health.h"
-#include "health/alarm.h"
 #include "health/status_warn.h"
-#include "health/window_keeper.h"
 
 static const struct view *
 own_view(const struct control_parts *parts)
@@ -33,7 +31,8 @@ own_view(const struct control_parts *parts)
 static void
 judge(struct assessment *s)
 {
-	const char *unsent = alarms_failure(s->parts->alarms);
+	const char *unsent = s->parts->alarms == NULL ? NULL :
+	    s->parts->calls->alarm_failure(s->parts->alarms);
 
 	gateways_warn(s->parts->gateways, s);
 	status_warn_of_corruption(s);

@@ -5,7 +5,8 @@
 #include "consensus/coordinator.h"
 #include "core/checksum_rule.h"
 #include "health/status_warn.h"
-#include "health/window_keeper.h"
+#include "health/assess.h"
+#include "window/window_keeper.h"
 #include "lib/agent_parts.h"
 
 #define LACKS                                                                  \

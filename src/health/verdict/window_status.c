@@ -3,10 +3,13 @@
  */
 #include "consensus/coordinator.h"
 #include "core/shorten.h"
+#include "health/assess.h"
 #include "health/status_warn.h"
-#include "health/window_keeper.h"
+#include "window/window_keeper.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
+
+#define COPIES_MS 30000
 
 static void
 warn_of_node(struct assessment *s, const struct window_record *record,
@@ -127,4 +130,33 @@ window_status_json(const struct assessment *s)
 	    turn_id != 0 ? state_name(turn_id, s->state) : NULL, "held",
 	    json_message_or_null(held), "stopped",
 	    json_message_or_null(record.stopped));
+}
+
+/*
+ * A primary that runs old programs may be unable to load the new output plugin.  Its
+ * consumers then cannot go on, and no standby gets a copy of their slots until that
+ * primary is restarted.  The forecast of each step still protects the slots.
+ */
+static bool
+awaits_copies_in_vain(const struct window_keeper *keeper, const struct assessment *s)
+{
+	WARNING_EACH(s, one)
+		if (one->severity >= SEVERITY_DEGRADED &&
+		    one->id != CHECK_LOGICAL)
+			return false;
+	return s->warning_count > 0 &&
+	    window_report(s->view, s->reign->primary_id)->server_is_old &&
+	    monotime_diff_ms(s->local->now, keeper->step_due_since) >=
+	    COPIES_MS;
+}
+
+bool
+window_finds_health(const struct window_keeper *keeper)
+{
+	struct assessment s;
+	const bool is_well = assess_cluster(keeper->parts, &s) &&
+	    (s.health == HEALTH_HEALTHY || awaits_copies_in_vain(keeper, &s));
+
+	assessment_free(&s);
+	return is_well;
 }

@@ -13,7 +13,7 @@
 #include "core/typed.h"
 #include "lib/child_process.h"
 #include "lib/clock.h"
-#include "lib/window_messages.h"
+#include "window/window_messages.h"
 #include "net/control.h"
 
 #define POLL_MS	 1000
