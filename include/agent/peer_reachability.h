@@ -5,9 +5,9 @@
 #ifndef FAILOVERD_PEER_REACHABILITY_H
 #define FAILOVERD_PEER_REACHABILITY_H
 
+#include "agent/primary_watch.h"
 #include "consensus/coordinator.h"
 #include "core/reach.h"
-#include "agent/primary_watch.h"
 
 struct peer_reachability {
 	struct local *local;

@@ -6,6 +6,7 @@
 #define FAILOVERD_SERVICES_H
 
 #include "agent/agent.h"
+#include "agent/host_world.h"
 #include "clone/clones.h"
 #include "control/control_server.h"
 #include "control/virtual_ip.h"
@@ -16,11 +17,10 @@
 #include "execute/sequence_watch.h"
 #include "execute/subscription_watch.h"
 #include "execute/timeline_watch.h"
-#include "outages/outage_keeper.h"
-#include "window/window_keeper.h"
-#include "agent/host_world.h"
 #include "membership/membership.h"
+#include "outages/outage_keeper.h"
 #include "status/event_log.h"
+#include "window/window_keeper.h"
 
 struct services {
 	/* must be first: callbacks cast it to struct services */

@@ -7,8 +7,8 @@
 
 #include <jansson.h>
 
-#include "execute/server.h"
 #include "checks/check.h"
+#include "execute/server.h"
 
 enum tls_purpose {
 	/* check the current settings; skip servers that do not answer */

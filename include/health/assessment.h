@@ -9,13 +9,13 @@
 
 #include <jansson.h>
 
+#include "checks/check.h"
 #include "core/alarm_rule.h"
 #include "core/site_forecast.h"
-#include "checks/check.h"
 #include "lib/agent_parts.h"
 #include "lib/ip_address.h"
 
-#define FINDING_TEXT_SIZE   (TEXT_MAX_LEN + CHECK_FIX_MAX + NAME_MAX_LEN + 8)
+#define FINDING_TEXT_SIZE (TEXT_MAX_LEN + CHECK_FIX_MAX + NAME_MAX_LEN + 8)
 
 /* No command waits for the work, for example because it may take hours. */
 #define NOT_AWAITED (-1)

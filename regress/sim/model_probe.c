@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/path_watch.h"
 #include "../../src/execute/fence/server_tasks.h"
 #include "../../src/postgres/sql/probe_internal.h"
+#include "agent/path_watch.h"
 #include "lib/fail.h"
 #include "model_handover.h"
 #include "model_lock.h"

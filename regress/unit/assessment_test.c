@@ -10,10 +10,10 @@
 
 #include "../../src/control/control_internal.h"
 #include "../../src/web/ui_line.h"
-#include "assessment_states.h"
-#include "execute/hooks.h"
 #include "alarms/alarm.h"
+#include "assessment_states.h"
 #include "checks/check_round.h"
+#include "execute/hooks.h"
 #include "host/service.h"
 #include "lib/log.h"
 #include "lib/path.h"
@@ -75,11 +75,14 @@ static void
 ask_node(void *arg, const char *node, const char *cmd, json_t *args,
     node_answer_fn *done, void *done_arg)
 {
-	const uint32_t id = node == NULL ? w.input.self : state_member_named(&w.state, node)->id;
+	const uint32_t id = node == NULL ?
+	    w.input.self :
+	    state_member_named(&w.state, node)->id;
 	json_t *line = NULL;
 
 	agent.speaker = id;
-	if (strcmp(cmd, "check") == 0 && (node == NULL || (is_running(id) && !agent.is_cut_off)))
+	if (strcmp(cmd, "check") == 0 &&
+	    (node == NULL || (is_running(id) && !agent.is_cut_off)))
 		line = json_pack("{s:o}", "data",
 		    check_answer(&agent.checker, &facts[id], NOW_US));
 	agent.speaker = w.input.self;

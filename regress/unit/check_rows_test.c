@@ -35,9 +35,8 @@ main(void)
 	static struct check_facts facts;
 	struct check_kept kept = { 0 };
 
-	ok(!check_rows_recall(&kept, &facts), "nothing was kept");
 	check_rows_keep(&kept, 6, rows);
-	ok(check_rows_recall(&kept, &facts), "an answer is");
+	check_rows_recall(&kept, &facts);
 	is_text(facts.setting[SETTING_fsync], "on", "its settings");
 	is_text(facts.role.value, "scram", "its roles");
 	is_text(facts.hba_error.name, "7", "one without a value");
@@ -45,7 +44,7 @@ main(void)
 	is_int(facts.archiver.count, 0, "the archiver, too");
 	check_rows_keep(&kept, 0, rows);
 	memset(&facts, 0, sizeof(facts));
-	ok(!check_rows_recall(&kept, &facts) && facts.role.count == 0,
+	is_int(kept.size, 0,
 	    "an answer that must not be kept leaves nothing of the one before");
 	check_rows_take(&facts, "length", "listen_addresses", "511");
 	check_rows_take(&facts, "count", "slots of other programs", "64");

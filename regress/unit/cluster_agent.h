@@ -7,14 +7,14 @@
 #ifndef FAILOVERD_CLUSTER_AGENT_H
 #define FAILOVERD_CLUSTER_AGENT_H
 
-#include "../../src/consensus/raftio_internal.h"
 #include "../../src/checks/checker.h"
+#include "../../src/consensus/raftio_internal.h"
 #include "alarms/alarm.h"
 #include "cluster.h"
 #include "consensus/coordinator.h"
 #include "core/shorten.h"
-#include "outages/outage_keeper.h"
 #include "membership/membership.h"
+#include "outages/outage_keeper.h"
 
 static struct {
 	struct control_parts parts;

@@ -4,8 +4,8 @@
  */
 #include "cluster.h"
 #include "core/texts.h"
-#include "window/window_keeper.h"
 #include "lib/clock.h"
+#include "window/window_keeper.h"
 
 #define YEAR_2027 INT64_C(1798761600)
 

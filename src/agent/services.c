@@ -12,15 +12,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/shutdown.h"
+#include "alarms/alarm.h"
 #include "backup/backups.h"
+#include "checks/check.h"
 #include "clients/gateways.h"
 #include "control/control_server.h"
 #include "execute/hooks.h"
 #include "execute/logical_watch.h"
 #include "execute/server_certificate.h"
-#include "alarms/alarm.h"
 #include "health/assess.h"
-#include "checks/check.h"
 #include "health/status_warn.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -35,7 +36,6 @@
 #include "membership/secrets.h"
 #include "membership/versions.h"
 #include "net/wire.h"
-#include "agent/shutdown.h"
 #include "start_proofs.h"
 #include "status/curves_keep.h"
 #include "web/http.h"
@@ -397,7 +397,7 @@ wire_control(struct services *services, struct control_parts *parts)
 		.ask = ask_control,
 		.replace_failure = replace_failure,
 		.alarm_failure = alarms_failure,
-.stop_at = end_at };
+		.stop_at = end_at };
 	services->configuration.server = &agent->server;
 	services->configuration.asker = &services->membership.asker;
 	services->rules.keeper = &services->configuration;

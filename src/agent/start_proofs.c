@@ -12,6 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/services.h"
+#include "agent/shutdown.h"
 #include "backup/backups.h"
 #include "configuration/start_test.h"
 #include "consensus/store.h"
@@ -29,8 +31,6 @@
 #include "membership/own_copies.h"
 #include "postgres/postgres_obstacles.h"
 #include "postgres/recovery_files.h"
-#include "agent/services.h"
-#include "agent/shutdown.h"
 
 #define PROGRAM_MS  20000
 #define RELOADS_MAX 5

@@ -6,10 +6,10 @@
 
 #include <stdlib.h>
 
+#include "checks/check_round.h"
 #include "consensus/coordinator.h"
 #include "execute/hooks.h"
 #include "health/assess.h"
-#include "checks/check_round.h"
 #include "health/status_warn.h"
 #include "lib/allocate.h"
 

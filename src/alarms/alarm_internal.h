@@ -16,12 +16,12 @@
 #ifndef FAILOVERD_ALARM_INTERNAL_H
 #define FAILOVERD_ALARM_INTERNAL_H
 
+#include "alarms/alarm.h"
 #include "consensus/local.h"
 #include "core/alarm_rule.h"
-#include "alarms/alarm.h"
 #include "health/assessment.h"
-#include "outages/outage_keeper.h"
 #include "lib/background.h"
+#include "outages/outage_keeper.h"
 
 #define ALARM_SUBJECT_MAX 200
 

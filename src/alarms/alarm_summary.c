@@ -6,9 +6,9 @@
 
 #include <string.h>
 
-#include "outages/history_outages.h"
 #include "lib/crc32c.h"
 #include "lib/json_text.h"
+#include "outages/history_outages.h"
 
 /* A finding that begins to degrade the cluster is news. */
 static uint64_t

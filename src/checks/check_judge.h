@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checks/check.h"
 #include "core/report.h"
 #include "core/shorten.h"
-#include "checks/check.h"
 
 #define DAY_S	   INT64_C(86400)
 #define RELOAD_TOO " SELECT pg_reload_conf();"

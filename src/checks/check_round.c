@@ -13,12 +13,12 @@
 #include <string.h>
 
 #include "checker.h"
-#include "configuration/drift.h"
-#include "core/shorten.h"
-#include "core/texts.h"
 #include "checks/check_backups.h"
 #include "checks/check_tls.h"
 #include "checks/other_slots.h"
+#include "configuration/drift.h"
+#include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/allocate.h"
 #include "lib/json_text.h"
 
@@ -222,7 +222,7 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 struct member_check {
 	struct round *round;
 	struct check_member member;
-	bool kept; /* The member has stayed behind in a major upgrade. */
+	bool kept;    /* The member has stayed behind in a major upgrade. */
 	json_t *data; /* its answer, or NULL */
 	int64_t sent_us;
 };
@@ -386,8 +386,10 @@ node_json(struct member_check *asked)
 	    findings[CHECK_ARCHIVES].level == CHECK_WARN)
 		shorten_format(findings[CHECK_ARCHIVES].fix, CHECK_FIX_MAX,
 		    "failoverctl restart %s", asked->member.name);
-	if (asked->round->names_ip && !json_flag(ip, "named") && json_text(ip, "address")[0] != '\0')
-		check_tls_lacks_name(&findings[CHECK_SERVER_NAME], json_text(ip, "address"));
+	if (asked->round->names_ip && !json_flag(ip, "named") &&
+	    json_text(ip, "address")[0] != '\0')
+		check_tls_lacks_name(&findings[CHECK_SERVER_NAME],
+		    json_text(ip, "address"));
 	checks = findings_json(findings);
 	json_array_extend(checks, json_object_get(asked->data, "checks"));
 	json_array_foreach(checks, i, check)
@@ -495,8 +497,8 @@ check_round(struct checker *checker, bool often, check_round_fn *done,
 		node_ask(checker->asker,
 		    asked->member.is_self ? NULL : asked->member.name, "check",
 		    json_pack("{s:b,s:b,s:b,s:o}", "local", 1, "often",
-			(int)often, "no_backups", (int)checker->backups_declined,
-			"orders",
+			(int)often, "no_backups",
+			(int)checker->backups_declined, "orders",
 			check_watch_orders(checker, asked->member.is_primary)),
 		    round_answered, asked);
 	}

@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "checker.h"
+#include "checks/check_round.h"
 #include "core/offered_tls.h"
 #include "core/shorten.h"
 #include "execute/server_certificate.h"
-#include "checks/check_round.h"
 #include "lib/background.h"
 #include "postgres/postgres_tls.h"
 #include "postgres/tls_in_use.h"

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "checker.h"
+#include "checks/other_slots.h"
 #include "core/liveness.h"
 #include "core/shorten.h"
-#include "checks/other_slots.h"
 #include "lib/allocate.h"
 #include "lib/json_text.h"
 #include "lib/log.h"

@@ -13,9 +13,9 @@
 #include <string.h>
 
 #include "checker.h"
+#include "checks/other_slots.h"
 #include "core/shorten.h"
 #include "core/tags.h"
-#include "checks/other_slots.h"
 #include "lib/background.h"
 #include "lib/fail.h"
 #include "lib/log.h"

@@ -5,9 +5,9 @@
 #define FAILOVERD_CHECKER_H
 
 #include "check_rows.h"
+#include "checks/check.h"
 #include "consensus/node_asker.h"
 #include "execute/server.h"
-#include "checks/check.h"
 #include "lib/agent_parts.h"
 
 #define RESTRICTED_MAX 16

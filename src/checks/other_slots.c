@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checks/check.h"
 #include "core/texts.h"
 #include "execute/server.h"
-#include "checks/check.h"
 #include "lib/background.h"
 #include "lib/file.h"
 #include "lib/log.h"

@@ -10,13 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checks/check.h"
 #include "clients/gateway_message.h"
 #include "clients/gateway_roles.h"
 #include "clients/haproxy_file.h"
 #include "core/texts.h"
 #include "execute/server.h"
 #include "execute/server_certificate.h"
-#include "checks/check.h"
 #include "lib/fail.h"
 #include "lib/ip_address.h"
 #include "lib/json_text.h"

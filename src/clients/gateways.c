@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "checks/check.h"
 #include "clients/gateway_message.h"
 #include "consensus/coordinator.h"
 #include "consensus/local.h"
@@ -19,7 +20,6 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "gateway_facts.h"
-#include "checks/check.h"
 #include "health/status_warn.h"
 #include "lib/clock.h"
 #include "lib/ip_address.h"

@@ -8,11 +8,11 @@
 
 #include <stdio.h>
 
+#include "checks/check_backups.h"
 #include "core/backup_outcome.h"
 #include "core/liveness.h"
 #include "core/typed.h"
 #include "execute/archiver.h"
-#include "checks/check_backups.h"
 #include "lib/clock.h"
 
 /* Some WAL files are briefly overdue after every failover. */

@@ -2,10 +2,10 @@
  * status_warn_corruption.c - warns of corrupt pages and of damaged indexes, and
  * names the repair.
  */
+#include "checks/check.h"
 #include "consensus/coordinator.h"
 #include "core/corruption.h"
 #include "core/primary_health.h"
-#include "checks/check.h"
 #include "health/status_warn.h"
 #include "lib/agent_parts.h"
 

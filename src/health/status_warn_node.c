@@ -7,13 +7,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "checks/check_round.h"
 #include "core/damage.h"
 #include "core/late_commits.h"
 #include "core/liveness.h"
 #include "core/rejoin.h"
 #include "core/rejoin_phase.h"
 #include "core/tags.h"
-#include "checks/check_round.h"
 #include "host/launch.h"
 #include "host/service.h"
 #include "membership/peer_list.h"

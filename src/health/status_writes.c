@@ -8,6 +8,7 @@
  */
 #include "health/status_warn.h"
 
+#include "checks/check_round.h"
 #include "consensus/coordinator.h"
 #include "core/durability.h"
 #include "core/liveness.h"
@@ -17,9 +18,8 @@
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "core/tags.h"
-#include "checks/check_round.h"
-#include "outages/outage_keeper.h"
 #include "membership/forming.h"
+#include "outages/outage_keeper.h"
 
 /* A shorter wait of commits would be over before anybody has read of it. */
 #define STALLED_MS 1000

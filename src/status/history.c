@@ -7,9 +7,9 @@
 
 #include "consensus/local.h"
 #include "core/shorten.h"
-#include "outages/history_outages.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
+#include "outages/history_outages.h"
 #include "status/event_log.h"
 
 #define HISTORY_EVENTS_MAX 16

@@ -13,11 +13,11 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "execute/server.h"
-#include "outages/outage_keeper.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
-#include "window/window_messages.h"
 #include "net/control.h"
+#include "outages/outage_keeper.h"
+#include "window/window_messages.h"
 
 #define LOOK_MS	   3000
 #define STALE_MS   30000

@@ -10,13 +10,13 @@
 #include <unistd.h>
 
 #include "core/texts.h"
-#include "window/window_keeper.h"
 #include "lib/child_process.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/path.h"
 #include "postgres/postgres_agent_access.h"
 #include "postgres/sql_session.h"
+#include "window/window_keeper.h"
 
 #define CLOCK_CHANGE_MAX_S 7200
 #define TWO_DAYS_S	   172800

@@ -2,8 +2,8 @@
  * control_alarm.c - the requests "alarm-test", "alarm-send" and "alarm-state".
  */
 #include "../control_internal.h"
-#include "execute/hooks.h"
 #include "alarms/alarm.h"
+#include "execute/hooks.h"
 
 static void
 hook_ended(void *arg, json_t *programs, const char *problem)

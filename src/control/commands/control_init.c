@@ -6,10 +6,10 @@
 
 #include "../control_internal.h"
 #include "backup/backups.h"
+#include "checks/check_backups.h"
 #include "core/sites.h"
 #include "core/texts.h"
 #include "execute/execute.h"
-#include "checks/check_backups.h"
 #include "host/provision.h"
 #include "lib/directory.h"
 #include "lib/fail.h"

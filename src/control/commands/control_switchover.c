@@ -12,12 +12,12 @@
 #include "../control_forecast.h"
 #include "../control_losses.h"
 #include "../warm_cache.h"
+#include "checks/check_tls.h"
 #include "control_sites.h"
 #include "core/liveness.h"
 #include "core/node_commands.h"
 #include "core/shorten.h"
 #include "core/texts.h"
-#include "checks/check_tls.h"
 #include "status/explain.h"
 
 #define AHEAD_MAX_S (30 * 24 * 3600)

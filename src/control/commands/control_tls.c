@@ -8,8 +8,8 @@
  */
 
 #include "../control_internal.h"
-#include "core/texts.h"
 #include "checks/check_tls.h"
+#include "core/texts.h"
 #include "lib/json_text.h"
 #include "net/server_ca.h"
 #include "postgres/postgres_tls.h"

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "../control_internal.h"
+#include "checks/check.h"
 #include "core/corruption.h"
 #include "core/shorten.h"
 #include "execute/page_watch.h"
-#include "checks/check.h"
 #include "lib/clock.h"
 
 /* Rounds may be long, but at most ten seconds apart while the server answers. */

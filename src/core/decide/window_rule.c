@@ -17,7 +17,7 @@
 #include "decide_internal.h"
 
 #define KEY	  "round"
-#define NUMBERS (17 + 2 * MEMBERS_MAX)
+#define NUMBERS	  (17 + 2 * MEMBERS_MAX)
 #define TRIES_MAX 2
 
 struct window_round {
@@ -35,14 +35,15 @@ list_numbers(struct window_record *record, int64_t *numbers[NUMBERS])
 	struct window_turn *turn = &record->turn;
 	int64_t *const first[] = { &record->opens_s, &record->epoch,
 		&record->first_job_id, &turn->member_id, &turn->ticket,
-		&turn->boot, &turn->until_s, &turn->is_now, &turn->ends_with_boot,
-		&turn->is_taken, &turn->is_done };
+		&turn->boot, &turn->until_s, &turn->is_now,
+		&turn->ends_with_boot, &turn->is_taken, &turn->is_done };
 	int64_t *const last[] = { &record->failed_member_id,
 		&record->failed_ticket, &record->checksums.of_all,
 		&record->checksums.announced_s, &record->checksums.step,
 		&record->checksums.begun_s };
 
-	static_assert(COUNT_OF(first) + COUNT_OF(last) + 2 * MEMBERS_MAX == NUMBERS);
+	static_assert(COUNT_OF(first) + COUNT_OF(last) + 2 * MEMBERS_MAX ==
+	    NUMBERS);
 	memcpy(numbers, first, sizeof(first));
 	numbers += COUNT_OF(first);
 	for (size_t i = 0; i < MEMBERS_MAX; i++) {

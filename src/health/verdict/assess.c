@@ -31,7 +31,8 @@ own_view(const struct control_parts *parts)
 static void
 judge(struct assessment *s)
 {
-	const char *unsent = s->parts->alarms == NULL ? NULL :
+	const char *unsent = s->parts->alarms == NULL ?
+	    NULL :
 	    s->parts->calls->alarm_failure(s->parts->alarms);
 
 	gateways_warn(s->parts->gateways, s);

@@ -4,10 +4,10 @@
  */
 #include "consensus/coordinator.h"
 #include "core/checksum_rule.h"
-#include "health/status_warn.h"
 #include "health/assess.h"
-#include "window/window_keeper.h"
+#include "health/status_warn.h"
 #include "lib/agent_parts.h"
+#include "window/window_keeper.h"
 
 #define LACKS                                                                  \
 	"%s has no data checksums, so damage to its pages can go unnoticed"

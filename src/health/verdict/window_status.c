@@ -5,9 +5,9 @@
 #include "core/shorten.h"
 #include "health/assess.h"
 #include "health/status_warn.h"
-#include "window/window_keeper.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
+#include "window/window_keeper.h"
 
 #define COPIES_MS 30000
 
@@ -138,7 +138,8 @@ window_status_json(const struct assessment *s)
  * primary is restarted.  The forecast of each step still protects the slots.
  */
 static bool
-awaits_copies_in_vain(const struct window_keeper *keeper, const struct assessment *s)
+awaits_copies_in_vain(const struct window_keeper *keeper,
+    const struct assessment *s)
 {
 	WARNING_EACH(s, one)
 		if (one->severity >= SEVERITY_DEGRADED &&

@@ -13,8 +13,8 @@
 #include "core/typed.h"
 #include "lib/child_process.h"
 #include "lib/clock.h"
-#include "window/window_messages.h"
 #include "net/control.h"
+#include "window/window_messages.h"
 
 #define POLL_MS	 1000
 #define BACK_MS	 300000
