@@ -41,7 +41,6 @@ set_tls(struct cli *cli, const struct replication_tls *tls, bool dry_run,
 	    .dry_run = dry_run);
 
 	json_decref(set);
-	answer_clear(answer);
 	if (cli_call(cli, "config-set", args, dry_run ? NULL : "config show",
 		answer) != EXIT_DONE)
 		return false;
@@ -64,7 +63,7 @@ static void
 raise_plan(struct cli *cli, struct tls_plan *plan, struct replication_tls tls,
     char why[ERRMSG_MAX])
 {
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 
 	while (is_stronger(&tls, &plan->tls)) {
 		if (set_tls(cli, &tls, true, &answer)) {
@@ -75,7 +74,6 @@ raise_plan(struct cli *cli, struct tls_plan *plan, struct replication_tls tls,
 			replication_tls_weaken(&tls);
 		}
 	}
-	answer_clear(&answer);
 }
 
 /*
@@ -159,7 +157,6 @@ adopt_tls_plan_observed(struct cli *cli, struct tls_plan *plan,
 	json_object_foreach(previews, name, preview) {
 		if (!all && strcmp(name, node) != 0)
 			continue;
-		answer_clear(answer);
 		if (cli_call(cli, "tls-look",
 			json_pack("{s:s,s:b}", "node", name, "dry_run", 1),
 			NULL, answer) == EXIT_DONE) {
@@ -206,7 +203,6 @@ check_host(struct cli *cli, json_t *args, struct answer *answer)
 	    json_boolean(!cli_has(cli, "--dry-run")));
 	for (struct polling polling = { .every_ms = BUSY_AGAIN_MS };
 	     cli_poll(cli, &polling);) {
-		answer_clear(answer);
 		(void)cli_call(cli, "clone-standby", json_incref(check), NULL,
 		    answer);
 		if (!json_flag(answer_data(answer), "busy"))

@@ -336,13 +336,13 @@ cli_call(struct cli *cli, const char *cmd, json_t *args, const char *look,
 		.width = terminal_width(STDERR_FILENO),
 	};
 	struct client_request request = {
-		.cmd = cmd, .args = args, .changes = look != NULL,
+		.cmd = cmd, .args = args, 
 		.timeout_ms = cli->timeout_ms, .look = look,
 		.progress = progress_line, .quiet = progress_quiet,
 		.context = &progress,
 	};
 
-	memset(answer, 0, sizeof(*answer));
+	answer_clear(answer);
 	if (args != NULL && cli_has(cli, "--force"))
 		json_object_set_new(args, "force", json_true());
 	if (request.timeout_ms == 0 && look == NULL)
@@ -367,7 +367,6 @@ cli_call(struct cli *cli, const char *cmd, json_t *args, const char *look,
 json_t *
 cli_fetch(struct cli *cli, const char *cmd, json_t *args, struct answer *answer)
 {
-	answer_clear(answer);
 	cli_call(cli, cmd, args, NULL, answer);
 	return answer_take_data(answer);
 }
@@ -375,12 +374,11 @@ cli_fetch(struct cli *cli, const char *cmd, json_t *args, struct answer *answer)
 json_t *
 cli_peek(struct cli *cli, const char *cmd)
 {
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	json_t *data;
 
 	cli_call(cli, cmd, NULL, NULL, &answer);
 	data = json_incref(answer_data(&answer));
-	answer_clear(&answer);
 	return data;
 }
 
@@ -655,7 +653,7 @@ cli_list_status(struct cli *cli, const char *noun,
     void (*print)(const json_t *row))
 {
 	char plural[NAME_MAX_LEN + 1];
-	struct answer answer;
+	struct answer answer = { 0 };
 	json_t *list, *row;
 	size_t i;
 
@@ -668,7 +666,6 @@ cli_list_status(struct cli *cli, const char *noun,
 	json_array_foreach(list, i, row)
 		if (!cli->json)
 			print(row);
-	answer_clear(&answer);
 	answer_set(&answer, EXIT_DONE, NULL, "%zu %s", i, i == 1 ? noun : plural);
 	json_object_set_new(answer.object, "data",
 	    json_pack("{s:o}", plural, list));

@@ -94,7 +94,8 @@ json_t *cli_add_site(const struct cli *cli, json_t *args);
 /*
  * One request; args is taken over and may be NULL.  Progress goes to stderr.
  * look: see struct client_request; NULL for a request that changes nothing,
- * which then has a deadline of its own.  Returns answer->exit.
+ * which then has a deadline of its own.  Replaces the answer, and returns
+ * answer->exit.
  */
 int	cli_call(struct cli *cli, const char *cmd, json_t *args,
 	    const char *look, struct answer *answer);

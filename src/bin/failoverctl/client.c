@@ -99,7 +99,7 @@ give_up(struct conversation *conv, const char *reason)
 	const struct client_request *request = conv->request;
 	char hint[128];
 
-	if (!request->changes || conv->call.stage != CALL_SENT) {
+	if (request->look == NULL || conv->call.stage != CALL_SENT) {
 		if (conv->call.error == EINTR)
 			answer_set(conv->answer, ANSWER_INTERRUPTED, NULL,
 			    "interrupted, nothing was changed");
@@ -110,8 +110,7 @@ give_up(struct conversation *conv, const char *reason)
 		return;
 	}
 	snprintf(hint, sizeof(hint), "Run \"failoverctl %s\" to check the "
-	    "outcome.", request->look != NULL ? request->look :
-	    "status");
+	    "outcome.", request->look);
 	answer_set(conv->answer, EXIT_BEGUN_FAILED, hint, "%s; the outcome of "
 	    "\"%s\" is unknown, and the agent may still carry it out", reason,
 	    request->cmd);
@@ -200,7 +199,7 @@ client_call(const struct client_request *request, struct answer *answer)
 		    .context = &conv } };
 	json_t *line, *status;
 
-	memset(answer, 0, sizeof(*answer));
+	answer_clear(answer);
 	conv.begin_ms = conv.heard_ms = clock_now_ms();
 	interrupt_begin();
 	line = agent_call(&conv.call, request->cmd,

@@ -22,26 +22,28 @@ struct answer {
 	json_t *object;		/* {"exit","text","hint","data"}, ours */
 };
 
+/* An answer starts as { 0 }.  This clears a local one at the end of its block. */
+#define SCOPED_ANSWER	[[gnu::cleanup(answer_clear)]]
+
 struct client_request {
 	const char *socket;	/* path */
 	const char *unit;	/* of its agent, for systemctl */
 	const char *line;	/* the user's command, to be pasted */
 	const char *cmd;
 	json_t *args;		/* borrowed; NULL = {} */
-	bool changes;		/* no answer = outcome unknown, exit 4 */
 	int timeout_ms;		/* for the whole request; 0 = none */
 	const char *look;	/* "jobs", "status": where to look when the
-				 * outcome is unknown */
+				 * outcome is unknown; NULL if the request
+				 * changes nothing */
 	void (*progress)(void *context, const char *text);
 	/* Called every ten seconds in which nothing was heard. */
 	void (*quiet)(void *context, unsigned seconds);
 	void *context;		/* of both */
 };
 
-/* Returns answer->exit.  The caller clears the answer. */
+/* Replaces the answer, which the caller clears.  Returns answer->exit. */
 int	client_call(const struct client_request *request,
 	    struct answer *answer);
-
 
 /* An answer of our own; hint may be NULL. */
 void	answer_set(struct answer *answer, int exit, const char *hint,

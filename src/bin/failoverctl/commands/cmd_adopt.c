@@ -49,7 +49,6 @@ ask_state(struct adopt_command *a)
 static int
 send_request(struct adopt_command *a, bool dry_run)
 {
-	answer_clear(&a->answer);
 	return cli_call(a->cli, "adopt",
 	    json_pack("{s:s,s:b,s:b,s:b}", "node", a->node, "undo", a->undo,
 		"force", cli_has(a->cli, "--force"), "dry_run", dry_run),

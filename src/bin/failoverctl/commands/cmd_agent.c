@@ -35,7 +35,6 @@ await_back(struct cli *cli, const char *node, json_int_t old_start,
 	struct polling polling = { LOOK_MS, .limit_ms = BACK_MS };
 
 	while (cli_poll(cli, &polling)) {
-		answer_clear(answer);
 		if (cli_call(cli, "ping", node_args(node), NULL, answer) ==
 		    ANSWER_INTERRUPTED)
 			return -1;
@@ -108,7 +107,6 @@ await_complete(struct cli *cli, struct answer *answer)
 	struct polling polling = { LOOK_MS, .limit_ms = BACK_MS };
 
 	while (cli_poll(cli, &polling)) {
-		answer_clear(answer);
 		if (cli_call(cli, "status", NULL, NULL, answer) ==
 		    ANSWER_INTERRUPTED)
 			return -1;
@@ -232,7 +230,7 @@ cmd_set(struct cli *cli)
 	bool named = cli_argument(cli, 2) != NULL, is_tag;
 	const char *word = cli_argument(cli, named ? 2 : 1);
 	const char *node = NULL, *value;
-	struct answer answer;
+	struct answer answer = { 0 };
 	char key[64], level[16];
 	json_t *args;
 

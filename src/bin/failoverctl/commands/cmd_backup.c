@@ -179,7 +179,7 @@ backup_await_first_test(struct cli *cli, unsigned number)
 {
 	struct polling polling = { BACKUP_POLL_MS, .limit_ms = FIRST_TEST_MS };
 	struct job_wait waiting = { 0 };
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 	bool more = cli->wait && !cli_has(cli, "--timeout");
 	json_t *state, *all;
 
@@ -192,7 +192,6 @@ backup_await_first_test(struct cli *cli, unsigned number)
 			note_running(all, number, &waiting);
 		json_decref(state);
 	}
-	answer_clear(&answer);
 }
 
 static void
@@ -230,7 +229,7 @@ int
 backup_list(struct cli *cli, json_t *previews)
 {
 	const struct table_style style = cli_style(cli, stdout);
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 	json_t *found = backup_work(cli,
 		   &(struct backup_request){ .verb = VERB_LIST }, &answer),
 	       *one;
@@ -259,7 +258,6 @@ backup_list(struct cli *cli, json_t *previews)
 	json_object_set_new(answer.object, "data", state);
 	if (cli->json)
 		cli_print_json(answer.object);
-	answer_clear(&answer);
 	return status;
 }
 

@@ -573,7 +573,6 @@ apply_setup(struct backup_setup *s)
 		return -1;
 	json_object_update(s->spec, answer_data(&s->answer));
 	json_object_del(s->spec, "secrets");
-	answer_clear(&s->answer);
 	if (cli_call(s->cli, "backup-set",
 		json_pack("{s:i,s:O}", "number", (int)s->number, "spec",
 		    s->spec),
@@ -587,7 +586,6 @@ apply_setup(struct backup_setup *s)
 	}
 	if (s->same && s->preview.backups == 0 &&
 	    json_number_of(json_object_get(s->before, "backup"), "run") != 0) {
-		answer_clear(&s->answer);
 		cli_call(s->cli, "backup",
 		    json_pack("{s:s,s:i}", "what", "full", "number",
 			(int)s->number),
@@ -760,7 +758,7 @@ confirm_off(struct cli *cli, const json_t *repository, bool last,
 static bool
 reload_all(struct cli *cli)
 {
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 	json_t *names = json_array(), *name;
 	bool has_reloaded = cli_find_data_nodes(cli, NULL, names, &answer) == 0;
 	size_t i;
@@ -771,7 +769,6 @@ reload_all(struct cli *cli)
 				    &answer) == EXIT_DONE;
 		answer_clear(&answer);
 	}
-	answer_clear(&answer);
 	json_decref(names);
 	return has_reloaded;
 }

@@ -24,7 +24,7 @@ cmd_check(struct cli *cli)
 {
 	bool nagios = cli_has(cli, "--nagios");
 	struct table_style style = cli_style(cli, stdout);
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	json_t *args, *data;
 	const char *node;
 	int status;
@@ -50,7 +50,6 @@ cmd_check(struct cli *cli)
 		if (answer_hint(&answer) != NULL)
 			printf("HINT: %s\n", answer_hint(&answer));
 	}
-	answer_clear(&answer);
 	return status;
 }
 

@@ -256,11 +256,10 @@ static void
 name_differences(struct cli *cli)
 {
 	json_t *status = cli_settled_status(cli, NULL);
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 
 	if (json_is_null(json_object_get(status, "observed")))
 		(void)cli_call(cli, "config-differences", NULL, NULL, &answer);
-	answer_clear(&answer);
 	json_decref(status);
 }
 

@@ -48,7 +48,7 @@ static const char zsh_script[] =
 void
 complete_names(struct cli *cli, const char *cmd, const char *list)
 {
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	json_t *rows, *row;
 	const char *name;
 	size_t i;
@@ -61,7 +61,6 @@ complete_names(struct cli *cli, const char *cmd, const char *list)
 		if (name != NULL)
 			printf("%s\n", name);
 	}
-	answer_clear(&answer);
 }
 
 static void

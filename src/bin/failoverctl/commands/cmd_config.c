@@ -108,7 +108,7 @@ change_own(struct cli *cli, json_t *own)
 {
 	const bool dry_run = cli_has(cli, "--dry-run");
 	struct config_change change = { .cli = cli };
-	struct answer answer;
+	struct answer answer = { 0 };
 
 	config_set_own(&change, own);
 	change.own.dry_run = dry_run;

@@ -53,7 +53,7 @@ cmd_gateway(struct cli *cli)
 	static const char *const actions[] = { "config", "rotate", "revoke" };
 	const char *typed = cli_argument(cli, 1);
 	char action[NAME_MAX_LEN + 1];
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 
 	if (typed == NULL || typed_is(typed, "list"))
 		return cli_list_status(cli, "gateway", print_gateway);
@@ -69,7 +69,6 @@ cmd_gateway(struct cli *cli)
 	    cli->json || strcmp(action, "config") != 0)
 		return cli_finish(cli, &answer);
 	print_file(answer_data(&answer));
-	answer_clear(&answer);
 	return EXIT_DONE;
 }
 

@@ -11,14 +11,13 @@ static int
 cmd_graph(struct cli *cli)
 {
 	struct table_style style = cli_style(cli, stdout);
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 
 	if (cli_call(cli, "curves", json_object(), NULL, &answer) !=
 		EXIT_DONE ||
 	    cli->json)
 		return cli_finish(cli, &answer);
 	table_curves(stdout, answer_data(&answer), &style);
-	answer_clear(&answer);
 	return EXIT_DONE;
 }
 

@@ -209,7 +209,7 @@ add_server(struct cli *cli, const json_t *node, struct haproxy_file *file)
 {
 	struct haproxy_server *server = &file->servers[file->server_count++];
 	const bool shared = !ip_is_loopback(file->listen.host);
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	const json_t *facts;
 	int status;
 
@@ -247,7 +247,6 @@ add_server(struct cli *cli, const json_t *node, struct haproxy_file *file)
 		shorten_copy(file->cluster_id, sizeof(file->cluster_id),
 		    json_text(facts, "cluster_id"));
 	file->detect_ms = json_number_of(facts, "detect_ms");
-	answer_clear(&answer);
 	return status;
 }
 
@@ -273,7 +272,7 @@ static int
 cmd_haproxy(struct cli *cli)
 {
 	struct haproxy_file file = { 0 };
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	json_t *nodes, *node;
 	int status;
 	size_t i;
@@ -304,7 +303,6 @@ cmd_haproxy(struct cli *cli)
 		haproxy_file_print(stdout, &file);
 		print_connection_hint(&file.listen);
 	}
-	answer_clear(&answer);
 	return status;
 }
 

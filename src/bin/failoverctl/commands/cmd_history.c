@@ -13,7 +13,7 @@ cmd_history(struct cli *cli)
 	const char *text = cli_argument(cli, 1);
 	struct table_style style = cli_style(cli, stdout);
 	json_t *args = json_object(), *history, *observed;
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	int64_t epoch;
 
 	if (text != NULL) {
@@ -43,7 +43,6 @@ cmd_history(struct cli *cli)
 		}
 		table_outages(stdout, answer_data(&answer), &style);
 	}
-	answer_clear(&answer);
 	return EXIT_DONE;
 }
 

@@ -458,7 +458,7 @@ request_args(const struct init *init, json_t *settings)
 static void
 look_after(struct init *init)
 {
-	struct answer now = { 0 };
+	SCOPED_ANSWER struct answer now = { 0 };
 
 	if (init->answer.exit != EXIT_BEGUN_FAILED ||
 	    agent_pid(init->conf.run_dir) != -1)
@@ -478,7 +478,6 @@ look_after(struct init *init)
 		    "log, then run the same command again.",
 		    "the agent exited before the "
 		    "cluster was created, so nothing was changed");
-	answer_clear(&now);
 }
 
 /* Ends the cluster of a staging copy.  The next agent belongs to no cluster. */

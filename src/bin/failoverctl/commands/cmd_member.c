@@ -59,7 +59,7 @@ static int
 cmd_pause(struct cli *cli)
 {
 	json_int_t seconds = seconds_given(cli);
-	struct answer answer;
+	struct answer answer = { 0 };
 
 	if (seconds < 0)
 		return wrong_time(cli);
@@ -208,7 +208,7 @@ cmd_rotate(struct cli *cli)
 	const char *file = cli_value(cli, "--certificate");
 	char errmsg[ERRMSG_MAX], *certificate = NULL;
 	const char *line, *node;
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 	json_t *args;
 
 	typed_word(cli_argument(cli, 1), what, sizeof(what));
@@ -250,7 +250,6 @@ cmd_rotate(struct cli *cli)
 	    "On a host that has not joined yet, add this line to "
 	    "~/.ssh/authorized_keys:\n"
 	    "  %s\n", answer_text(&answer), line);
-	answer_clear(&answer);
 	return EXIT_DONE;
 }
 
@@ -258,7 +257,7 @@ static int
 cmd_invite(struct cli *cli)
 {
 	const char *name, *token;
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 
 	if (!cli_node(cli, 1, &name) || !cli_check_site(cli))
 		return EXIT_USAGE_ERROR;
@@ -284,7 +283,6 @@ cmd_invite(struct cli *cli)
 	if (!json_flag(answer_data(&answer), "witness"))
 		cli_note("You can append the copy options of clone-standby, "
 		    "such as --max-rate and --source.");
-	answer_clear(&answer);
 	return EXIT_DONE;
 }
 

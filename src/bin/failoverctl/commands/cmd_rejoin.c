@@ -48,7 +48,7 @@ static int
 cmd_rejoin(struct cli *cli)
 {
 	bool dry_run = cli_has(cli, "--dry-run");
-	struct answer answer;
+	struct answer answer = { 0 };
 	const char *node;
 
 	if (!cli_node(cli, 1, &node))

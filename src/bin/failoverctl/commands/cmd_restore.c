@@ -181,7 +181,7 @@ await(struct cli *cli, const char *step, struct answer *answer)
 static void
 await_removal(struct cli *cli, const json_t *restore)
 {
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 	bool there = cli->wait;
 	json_t *state;
 	struct polling polling = { BACKUP_POLL_MS, .limit_ms = REMOVAL_MS };
@@ -191,7 +191,6 @@ await_removal(struct cli *cli, const json_t *restore)
 		there = json_flag(state, "has_copy");
 		json_decref(state);
 	}
-	answer_clear(&answer);
 }
 
 /* ---- making, cancelling and accepting a copy ---- */

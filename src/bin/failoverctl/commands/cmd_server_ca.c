@@ -8,14 +8,13 @@
 static int
 cmd_server_ca(struct cli *cli)
 {
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 
 	if (cli_call(cli, "server-ca", json_object(), NULL, &answer) !=
 		EXIT_DONE ||
 	    cli->json)
 		return cli_finish(cli, &answer);
 	fputs(json_text(answer_data(&answer), "certificate"), stdout);
-	answer_clear(&answer);
 	return EXIT_DONE;
 }
 

@@ -16,7 +16,7 @@ static int
 cmd_explain(struct cli *cli)
 {
 	struct table_style style = cli_style(cli, stdout);
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	const char *node;
 	json_t *args;
 
@@ -35,7 +35,6 @@ cmd_explain(struct cli *cli)
 	    2, &style);
 	table_decision(stdout, json_object_get(answer_data(&answer), "last"),
 	    &style);
-	answer_clear(&answer);
 	return EXIT_DONE;
 }
 
@@ -87,7 +86,7 @@ fetch_events(struct cli *cli, json_int_t after, bool older, struct answer *answe
 static int
 follow_events(struct cli *cli, json_int_t after)
 {
-	struct answer answer;
+	struct answer answer = { 0 };
 	struct polling polling = { FOLLOW_MS, .waits = true };
 	bool lost = false;
 
@@ -111,7 +110,7 @@ static int
 cmd_events(struct cli *cli)
 {
 	const char *text = cli_value(cli, "--after");
-	struct answer answer;
+	struct answer answer = { 0 };
 	int64_t first = 0;
 	json_int_t after;
 
@@ -178,7 +177,7 @@ static int
 cmd_jobs(struct cli *cli)
 {
 	struct table_style style = cli_style(cli, stdout);
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 
 	if (cli_has(cli, "--cancel"))
 		return cli_cancel(cli);
@@ -188,7 +187,6 @@ cmd_jobs(struct cli *cli)
 	if (cli->json)
 		return cli_finish(cli, &answer);
 	table_jobs(stdout, answer_data(&answer), &style);
-	answer_clear(&answer);
 	return EXIT_DONE;
 }
 

@@ -33,7 +33,7 @@ cmd_silence(struct cli *cli)
 	const int actions = cli_has(cli, "--for") + cli_has(cli, "--until") +
 	    cli_has(cli, "--end");
 	char code[NAME_MAX_LEN + 1], errmsg[ERRMSG_MAX];
-	struct answer answer;
+	struct answer answer = { 0 };
 	int64_t until_us = 0, ms;
 
 	if (cli_argument(cli, 1) == NULL && actions == 0 && reason == NULL)

@@ -32,7 +32,7 @@ static int
 status_once(struct cli *cli)
 {
 	struct table_style style = cli_style(cli, stdout);
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	int status = ask_status(cli, &answer);
 	json_t *data = answer_data(&answer);
 
@@ -49,7 +49,6 @@ status_once(struct cli *cli)
 		if (answer_hint(&answer) != NULL)
 			printf("HINT: %s\n", answer_hint(&answer));
 	}
-	answer_clear(&answer);
 	return status;
 }
 
@@ -110,16 +109,14 @@ watch_once(struct cli *cli, bool terminal, char **last, time_t *last_at)
 {
 	struct table_style style = cli_style(cli, stdout);
 	time_t now = time(NULL);
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	struct text_buffer picture = { 0 };
 	char stamp[32] = "", *text = NULL;
 	size_t size;
 	FILE *out;
 
-	if (ask_status(cli, &answer) == ANSWER_INTERRUPTED) {
-		answer_clear(&answer);
+	if (ask_status(cli, &answer) == ANSWER_INTERRUPTED)
 		return;
-	}
 	if (answer_data(&answer) != NULL &&
 	    (out = open_memstream(&text, &size)) != NULL) {
 		table_status(out, answer_data(&answer),
@@ -141,7 +138,6 @@ watch_once(struct cli *cli, bool terminal, char **last, time_t *last_at)
 	if (!picture.failed)
 		draw(picture.text, terminal);
 	free(picture.text);
-	answer_clear(&answer);
 }
 
 static int

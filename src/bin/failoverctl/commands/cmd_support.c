@@ -73,7 +73,7 @@ ask_node(struct support *s, const char *node, const char *file,
 static void
 add_node_file(struct support *s, const char *node, const char *file)
 {
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	const char *text;
 	char name[128];
 
@@ -88,7 +88,6 @@ add_node_file(struct support *s, const char *node, const char *file)
 	} else
 		text_add(&s->contents, "%s: not included: %s\n", name,
 		    answer_text(&answer));
-	answer_clear(&answer);
 }
 
 /* Its last lines, piece by piece; false: the node does not answer. */
@@ -96,7 +95,7 @@ static bool
 add_node_log(struct support *s, const char *node)
 {
 	json_int_t from = 0, next;
-	struct answer answer;
+	struct answer answer = { 0 };
 	unsigned hidden = 0;
 	char name[128], *all;
 	const char *text;
@@ -172,7 +171,7 @@ add_journal(struct support *s)
 static void
 add_node(struct support *s, const char *node)
 {
-	struct answer answer;
+	struct answer answer = { 0 };
 	char name[128];
 	const char *file;
 	unsigned i;
@@ -221,7 +220,7 @@ add_answers(struct support *s)
 	static const char *const commands[] = { "config-show", "ping", "status",
 		"explain", "events", "history", "jobs", "check" };
 	json_t *nodes = json_array();
-	struct answer answer;
+	struct answer answer = { 0 };
 	char name[64];
 	size_t i;
 

@@ -33,7 +33,6 @@ static struct turn_answer
 ask(struct host_turn *turn, enum turn_wish_kind wish)
 {
 	turn->wish.wish = wish;
-	answer_clear(&turn->answer);
 	cli_call(turn->cli, "turn", turn_wish_json(&turn->wish), NULL,
 	    &turn->answer);
 	return turn_answer_read(answer_data(&turn->answer));
@@ -91,7 +90,7 @@ end_turn(struct host_turn *turn, enum turn_wish_kind wish)
 static bool
 take_turn(struct host_turn *turn, json_t *args)
 {
-	struct answer taken;
+	struct answer taken = { 0 };
 
 	turn->cli->timeout_ms = 0;
 	cli_call(turn->cli, "maintenance", json_incref(args), "status", &taken);

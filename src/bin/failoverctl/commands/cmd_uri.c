@@ -34,7 +34,7 @@ member_is(const json_t *object, const char *key, const char *word)
 static int64_t
 ask_detect_ms(struct cli *cli)
 {
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	json_t *settings, *setting;
 	const char *value;
 	int64_t ms = 0;
@@ -47,7 +47,6 @@ ask_detect_ms(struct cli *cli)
 		if (value != NULL && member_is(setting, "name", "detect"))
 			(void)typed_time(value, 1, &ms);
 	}
-	answer_clear(&answer);
 	return ms;
 }
 
@@ -148,7 +147,7 @@ static int
 print_string(struct cli *cli, const struct driver *driver,
     struct client_target *target)
 {
-	struct answer answer;
+	struct answer answer = { 0 };
 	json_t *nodes, *node;
 	size_t i;
 

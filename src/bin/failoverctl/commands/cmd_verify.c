@@ -94,7 +94,6 @@ report_results(struct cli *cli, const json_t *names, const json_t *failures,
 	/* The repair of that node may be what has kept the others from it. */
 	if (has_corrupt)
 		worst = EXIT_DEGRADED;
-	answer_clear(&answer);
 	answer_set(&answer, worst,
 	    worst == EXIT_DONE ? NULL : "Run failoverctl status.", "%s",
 	    has_corrupt		   ? "corrupt pages were found" :

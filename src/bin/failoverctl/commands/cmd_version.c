@@ -18,7 +18,7 @@
 static int
 cmd_version(struct cli *cli)
 {
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 	json_t *data = NULL, *object;
 	char text[VERSION_TEXT_MAX];
 
@@ -46,7 +46,6 @@ cmd_version(struct cli *cli)
 			    json_text(data, "node"),
 			    json_text(data, "cluster"));
 	}
-	answer_clear(&answer);
 	return EXIT_DONE;
 }
 

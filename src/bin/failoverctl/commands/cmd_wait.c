@@ -123,7 +123,7 @@ judge_node(enum wait_goal goal, const json_t *status, const char *name,
 static void
 judge_slot_copies(struct cli *cli, struct answer *answer)
 {
-	struct answer copies = { 0 };
+	SCOPED_ANSWER struct answer copies = { 0 };
 	const json_t *losses, *slot;
 
 	cli_call(cli, "slot-copies", NULL, NULL, &copies);
@@ -136,7 +136,6 @@ judge_slot_copies(struct cli *cli, struct answer *answer)
 	else if (copies.exit != EXIT_DONE)
 		answer_set(answer, EXIT_CANNOT_TELL, NULL, "%s",
 		    answer_text(&copies));
-	answer_clear(&copies);
 }
 
 /* Sets the answer to what is in the way.  Its exit status is 0 if nothing is. */

@@ -25,7 +25,6 @@ config_refuse(struct config_change *change, const char *hint,
 	char text[2 * ERRMSG_MAX];
 
 	SHORTEN_ARGUMENTS(text, sizeof(text), format);
-	answer_clear(&change->answer);
 	answer_set(&change->answer, EXIT_REFUSED, hint, "%s", text);
 	return -1;
 }
@@ -55,7 +54,6 @@ config_ask(struct config_change *change, const char *node, const char *cmd,
 {
 	if (node != NULL)
 		json_object_set_new(args, "node", json_string(node));
-	answer_clear(&change->answer);
 	if (cli_call(change->cli, cmd, args, NULL, &change->answer) ==
 	    ANSWER_INTERRUPTED)
 		exit(cli_finish(change->cli, &change->answer));

@@ -158,7 +158,6 @@ add_named(struct cli *cli, json_t *names, json_t *rows, struct answer *answer)
 	if (config_open(&change, cli, false) == 0)
 		list_in_force(&change, names, rows);
 	if (json_object_size(names) > 0) {
-		answer_clear(answer);
 		answer_set(answer, EXIT_USAGE_ERROR,
 		    "Run \"failoverctl config show\" to list the settings.",
 		    "\"%.100s\" is not the name of a setting%s%s",
@@ -177,7 +176,7 @@ config_show(struct cli *cli, bool changed_only)
 {
 	char name[CONFIGURATION_NAME_MAX + 1];
 	json_t *names, *rows, *data;
-	struct answer answer;
+	SCOPED_ANSWER struct answer answer = { 0 };
 	unsigned i;
 
 	if (cli_call(cli, "config-show", NULL, NULL, &answer) != EXIT_DONE)
@@ -200,6 +199,5 @@ config_show(struct cli *cli, bool changed_only)
 	if (answer.exit != EXIT_DONE || cli->json)
 		return cli_finish(cli, &answer);
 	print_all(cli, data);
-	answer_clear(&answer);
 	return EXIT_DONE;
 }
