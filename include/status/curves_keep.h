@@ -16,10 +16,7 @@
 struct curve_keeper;
 struct outage_keeper;
 
-/*
- * Creates a store for graph data.  The arguments must outlive the store.
- * Returns NULL if out of memory.
- */
+/* Creates a store for graph data.  The arguments must outlive the store. */
 struct curve_keeper *curve_keeper_new(struct coordinator *coordinator,
     const struct node_asker *asker, const struct outage_keeper *outages);
 void curve_keeper_beat(struct curve_keeper *keeper);

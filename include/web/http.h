@@ -118,7 +118,7 @@ struct ui;
 /*
  * Begins to listen on conf.http.  A port that cannot be had is logged and
  * tried again every few seconds: a database is not stopped for it.  NULL
- * when it is switched off or there is no memory; http_stop(NULL) is legal.
+ * when it is switched off; http_stop(NULL) is legal.
  */
 struct http *http_start(const struct control_parts *parts, struct ui *ui);
 void	http_stop(struct http *http);

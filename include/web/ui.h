@@ -20,7 +20,7 @@ struct ui_request {
 	bool must_close; /* the connection must not be kept open */
 };
 
-/* Creates the web UI; parts must outlive it.  Returns NULL if out of memory. */
+/* Creates the web UI; parts must outlive it. */
 struct ui *ui_new(const struct control_parts *parts);
 /*
  * Answers requests that have waited too long for the coordinator, using what

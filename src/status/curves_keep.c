@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "curves_measure.h"
+#include "lib/allocate.h"
 #include "outages/outage_keeper.h"
 
 /*
@@ -59,10 +60,8 @@ struct curve_keeper *
 curve_keeper_new(struct coordinator *coordinator,
     const struct node_asker *asker, const struct outage_keeper *outages)
 {
-	struct curve_keeper *keeper = calloc(1, sizeof(*keeper));
+	struct curve_keeper *keeper = allocate(sizeof(*keeper));
 
-	if (keeper == NULL)
-		return NULL;
 	keeper->coordinator = coordinator;
 	keeper->asker = asker;
 	keeper->outages = outages;

@@ -172,12 +172,9 @@ figures_json(const struct state *state, const struct forecast *forecast,
 {
 	return json_pack("{s:s?,s:o,s:o}", "node",
 	    promised ? state_name(forecast->member_id, state) : NULL, "in_ms",
-	    promised && forecast->in_ms != MS_UNKNOWN ?
-		json_integer(forecast->in_ms) :
-		json_null(),
+	    promised ? json_known(forecast->in_ms, MS_UNKNOWN) : json_null(),
 	    "lost_bytes",
-	    promised && forecast->lost_bytes != BYTES_UNKNOWN ?
-		json_integer((json_int_t)forecast->lost_bytes) :
+	    promised ? json_known(forecast->lost_bytes, BYTES_UNKNOWN) :
 		json_null());
 }
 
@@ -227,8 +224,7 @@ trace_override(const struct decide_input *input,
 	uint32_t best;
 
 	if (forecast->outcome != FORECAST_NO_FAILOVER ||
-	    (forecast->obstacle != OBSTACLE_UNPROVEN &&
-		forecast->obstacle != OBSTACLE_LAG))
+	    !may_be_overtaken(forecast))
 		return;
 	best = explain_loss(input, 0, loss);
 	if (best != 0)

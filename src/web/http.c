@@ -29,6 +29,7 @@
 #include "http_haproxy.h"
 #include "http_limiter.h"
 #include "lib/agent_parts.h"
+#include "lib/allocate.h"
 #include "lib/log.h"
 #include "membership/forming.h"
 #include "lib/workers.h"
@@ -93,12 +94,12 @@ is_synchronous(const struct local *local)
 
 /* How far replay is behind what the primary last said of itself. */
 static void
-find_lag(const struct http *http, const struct report *own,
+find_lag(const struct control_parts *parts, const struct report *own,
     struct http_facts *f)
 {
-	const struct reign *reign = state_reign(&http->local->state);
+	const struct reign *reign = state_reign(&parts->local->state);
 	const struct position *heard =
-	    &http->parts.server->lease->voter.heard_position;
+	    &parts->server->lease->voter.heard_position;
 	const struct hearing *primary;
 	lsn_t end = { 0 };
 
@@ -106,7 +107,7 @@ find_lag(const struct http *http, const struct report *own,
 		return;
 	if (heard->epoch == reign->epoch)
 		end = heard->lsn;
-	primary = view_of(&http->parts.coordinator->view, reign->primary_id);
+	primary = view_of(&parts->coordinator->view, reign->primary_id);
 	if (primary != NULL)
 		end = lsn_max(end, primary->report.flush_lsn);
 	/* A learner votes for no lease: its walreceiver is all it has. */
@@ -165,17 +166,18 @@ is_astray(const struct server *server, const struct report *own)
 }
 
 static void
-gather(const struct http *http, struct http_facts *f, struct report *own)
+gather(const struct control_parts *parts, struct http_facts *f,
+    struct report *own)
 {
-	struct server *server = http->parts.server;
-	const struct member *self = state_member(&http->local->state,
-	    local_self(http->local));
+	struct server *server = parts->server;
+	const struct member *self = state_member(&parts->local->state,
+	    local_self(parts->local));
 
 	memset(f, 0, sizeof(*f));
 	memset(own, 0, sizeof(*own));
-	gather_tags(http->local, self, f->tags);
-	f->max_lag_bytes = (uint64_t)http->local->state.settings.max_lag_bytes;
-	f->looping = http->parts.calls->is_turning(http->parts.calls->arg,
+	gather_tags(parts->local, self, f->tags);
+	f->max_lag_bytes = (uint64_t)parts->local->state.settings.max_lag_bytes;
+	f->looping = parts->calls->is_turning(parts->calls->arg,
 	    monotime_now());
 	if (server->probe == NULL)
 		return;
@@ -185,42 +187,41 @@ gather(const struct http *http, struct http_facts *f, struct report *own)
 
 	if (!is_locked_primary && guarded_state(server) != PG_RUNNING)
 		return;
-	probe_fill_report(server->probe, http->local->now, own);
+	probe_fill_report(server->probe, parts->local->now, own);
 	execute_fill_report(server->execute, own);
-	drift_watch_fill_report(http->parts.drift, own);
-	page_watch_fill_report(http->parts.pages, own);
+	drift_watch_fill_report(parts->drift, own);
+	page_watch_fill_report(parts->pages, own);
 	f->running = true;
 	f->primary = own->pg_role == PG_ROLE_PRIMARY || is_locked_primary;
 	f->standby = own->pg_role == PG_ROLE_STANDBY;
 	f->streaming = own->receiver_streaming;
-	f->forming = forming_obstacle(http->parts.forming) != NULL;
+	f->forming = forming_obstacle(parts->forming) != NULL;
 	f->gated = own->gated || f->forming;
 	f->barred = own->more.health.barred;
 	f->damaged = damage_is_reported(own);
-	f->unreadable = corruption_why_unreadable(&http->local->state,
-	    local_self(http->local), own);
+	f->unreadable = corruption_why_unreadable(&parts->local->state,
+	    local_self(parts->local), own);
 	f->unchecked = own->more.sorting.is_unchecked;
 	f->followed = own->walsender_count > 0;
 	f->paused = own->replay_paused;
 	f->delayed = self != NULL && self->apply_delay_ms != 0;
 	f->astray = f->standby && is_astray(server, own);
-	f->synchronous = is_synchronous(http->local);
+	f->synchronous = is_synchronous(parts->local);
 	f->green = fence_is_fresh(server->lease) &&
 	    execute_order(server->execute)->kind == ORDER_PRIMARY &&
 	    execute_order(server->execute)->epoch == server->armed_epoch;
-	find_lag(http, own, f);
+	find_lag(parts, own, f);
 }
 
 static bool
 offers(const struct control_parts *parts, enum http_path path, const char *lag)
 {
-	const struct http http = { .parts = *parts, .local = parts->local };
 	const struct http_query query = { .lag = lag };
 	char why[TEXT_MAX_LEN + 1];
 	struct http_facts facts;
 	struct report own;
 
-	gather(&http, &facts, &own);
+	gather(parts, &facts, &own);
 	return http_judge(&facts, path, &query, why) == 200;
 }
 
@@ -239,11 +240,10 @@ http_offers_reads(const struct control_parts *parts)
 bool
 http_is_unreadable(const struct control_parts *parts)
 {
-	const struct http http = { .parts = *parts, .local = parts->local };
 	struct http_facts facts;
 	struct report own;
 
-	gather(&http, &facts, &own);
+	gather(parts, &facts, &own);
 	return facts.standby && facts.unreadable != NULL;
 }
 
@@ -385,7 +385,7 @@ health(struct http *http, struct MHD_Connection *connection,
 
 	(void)MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND,
 	    take_tag, &query);
-	gather(http, &facts, &own);
+	gather(&http->parts, &facts, &own);
 	code = http_judge(&facts, path, &query, why);
 	if (is_for_other_cluster(http, connection)) {
 		code = 503;
@@ -484,10 +484,8 @@ static enum MHD_Result
 cluster(struct http *http, struct MHD_Connection *connection, void **context)
 {
 	const struct control_calls *calls = http->parts.calls;
-	struct viewer *viewer = calloc(1, sizeof(*viewer));
+	struct viewer *viewer = allocate(sizeof(*viewer));
 
-	if (viewer == NULL)
-		return MHD_NO;
 	*context = viewer;
 	viewer->http = http;
 	viewer->connection = connection;
@@ -815,11 +813,7 @@ http_start(const struct control_parts *parts, struct ui *ui)
 
 	if (parts->local->conf.http[0] == '\0')
 		return NULL;
-	http = calloc(1, sizeof(*http));
-	if (http == NULL) {
-		log_error("http", "out of memory");
-		return NULL;
-	}
+	http = allocate(sizeof(*http));
 	http->parts = *parts;
 	http->local = parts->local;
 	http->ui = ui;

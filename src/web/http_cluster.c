@@ -123,25 +123,22 @@ void
 http_add_node(json_t *answer, const struct report *own,
     const struct http_facts *facts)
 {
-	json_t *xlog = facts->primary ? json_pack("{s:o}", "location",
-	    json_known(own->flush_lsn.value, 0)) : json_pack("{s:o,s:o,s:b}",
-	    "received_location", json_known(own->receive_lsn.value, 0),
-	    "replayed_location", json_known(own->replay_lsn.value, 0), "paused",
-	    facts->paused);
-
 	json_object_set_new(answer, "state", json_string(facts->running ?
 	    "running" : "stopped"));
 	json_object_set_new(answer, "patroni", json_pack("{s:s,s:O,s:O}",
 	    "version", FAILOVERD_VERSION, "scope", json_object_get(answer,
 	    "cluster"), "name", json_object_get(answer, "node")));
-	if (!facts->running) {
-		json_decref(xlog);
+	if (!facts->running)
 		return;
-	}
 	json_object_set_new(answer, "timeline", json_integer(own->timeline));
 	json_object_set_new(answer, "server_version",
 	    json_integer(own->server_version));
-	json_object_set_new(answer, "xlog", xlog);
+	json_object_set_new(answer, "xlog", facts->primary ?
+	    json_pack("{s:o}", "location",
+	    json_known(own->flush_lsn.value, 0)) :
+	    json_pack("{s:o,s:o,s:b}", "received_location",
+	    json_known(own->receive_lsn.value, 0), "replayed_location",
+	    json_known(own->replay_lsn.value, 0), "paused", facts->paused));
 	if (facts->standby && facts->streaming)
 		json_object_set_new(answer, "replication_state",
 		    json_string("streaming"));

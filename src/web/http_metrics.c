@@ -49,12 +49,6 @@ counter(FILE *out, const char *name, const char *help, uint64_t value)
 }
 
 static void
-flag(FILE *out, const char *name, const char *help, bool value)
-{
-	gauge(out, name, help, value ? 1 : 0);
-}
-
-static void
 position(FILE *out, const char *name, const char *help, lsn_t lsn)
 {
 	if (lsn_is_known(lsn))
@@ -83,10 +77,10 @@ put_identity(FILE *out, const struct control_parts *parts)
 	gauge(out, "epoch", "Current epoch; it increases with every new "
 	    "primary",
 	    (double)reign->epoch);
-	flag(out, "epoch_open", "1 if there is a primary, 0 while the epoch is "
-	    "sealed or a promotion is in progress",
+	gauge(out, "epoch_open", "1 if there is a primary, 0 while the epoch "
+	    "is sealed or a promotion is in progress",
 	    state_phase(&parts->local->state) == REIGN_OPEN);
-	flag(out, "paused", "1 if automatic failover is paused",
+	gauge(out, "paused", "1 if automatic failover is paused",
 	    parts->local->state.paused_until_us > clock_wall_us());
 }
 
@@ -137,14 +131,14 @@ put_postgres(FILE *out, const struct server *server)
 	if (server->probe == NULL)
 		return;
 	running = guarded_state(server) == PG_RUNNING;
-	flag(out, "postgres_running", "1 if PostgreSQL on this node is "
+	gauge(out, "postgres_running", "1 if PostgreSQL on this node is "
 	    "responding",
 	    running);
 	if (!running)
 		return;
 	memset(&own, 0, sizeof(own));
 	probe_fill_report(server->probe, server->local->now, &own);
-	flag(out, "postgres_primary", "1 if PostgreSQL is read-write, 0 if it "
+	gauge(out, "postgres_primary", "1 if PostgreSQL is read-write, 0 if it "
 	    "is in recovery",
 	    own.pg_role == PG_ROLE_PRIMARY);
 	if (own.timeline != 0)
@@ -152,8 +146,8 @@ put_postgres(FILE *out, const struct server *server)
 		    (double)own.timeline);
 	gauge(out, "postgres_server_version", "Value of server_version_num",
 	    (double)own.server_version);
-	flag(out, "postgres_pending_restart", "1 if a changed setting requires "
-	    "a restart", own.pending_restart);
+	gauge(out, "postgres_pending_restart", "1 if a changed setting "
+	    "requires a restart", own.pending_restart);
 	put_connections(out, &own.more.activity);
 	put_transactions(out, server->probe);
 	if (own.pg_role == PG_ROLE_PRIMARY) {
@@ -168,8 +162,8 @@ put_postgres(FILE *out, const struct server *server)
 	    own.receive_lsn);
 	position(out, "wal_replay_bytes", "Last WAL location replayed",
 	    own.replay_lsn);
-	flag(out, "replay_paused", "1 if replay is paused", own.replay_paused);
-	flag(out, "streaming", "1 if the WAL receiver is streaming",
+	gauge(out, "replay_paused", "1 if replay is paused", own.replay_paused);
+	gauge(out, "streaming", "1 if the WAL receiver is streaming",
 	    own.receiver_streaming);
 	if (own.replay_time_us != 0)
 		gauge(out, "replay_time_seconds", "Commit time of the last "
@@ -378,13 +372,13 @@ put_lease(FILE *out, const struct server *server)
 	monotime_t now = monotime_now();
 	bool held = lease_holder_is_valid(&server->lease->holder, now);
 
-	flag(out, "lease_held", "1 if this node holds the lease and may accept "
-	    "writes", held);
+	gauge(out, "lease_held", "1 if this node holds the lease and may "
+	    "accept writes", held);
 	gauge(out, "lease_left_seconds", "Time until this node's lease to "
 	    "accept writes expires; 0 if it has no lease",
 	    held ? (double)monotime_diff_ms(server->lease->holder.deadline,
 	    now) / 1e3 : 0);
-	flag(out, "guard_present", "1 if PostgreSQL is running under the "
+	gauge(out, "guard_present", "1 if PostgreSQL is running under the "
 	    "supervision of its guard process",
 	    server->guarded);
 	gauge(out, "guard_kill_seconds", "Time that the guard process needed "
@@ -399,9 +393,9 @@ put_consensus(FILE *out, const struct local *local)
 	bool leads = raftio_is_leader(local->raftio);
 
 	gauge(out, "raft_term", "Current Raft term", (double)raft->term);
-	flag(out, "raft_coordinator", "1 if this agent is the coordinator",
+	gauge(out, "raft_coordinator", "1 if this agent is the coordinator",
 	    leads);
-	flag(out, "raft_coordinator_known", "1 if this agent knows which node "
+	gauge(out, "raft_coordinator_known", "1 if this agent knows which node "
 	    "is the coordinator",
 	    raft->leader != RAFT_NOBODY);
 	gauge(out, "raft_commit_index", "Index of the last committed Raft log "
@@ -481,7 +475,7 @@ put_own_site(FILE *out, const struct local *local)
 	    "this node");
 	/* No character of a site's name needs escaping. */
 	fprintf(out, "failoverd_site_info{site=\"%s\"} 1\n", self->site);
-	flag(out, "commits_wait_for_other_site", "1 if all synchronous "
+	gauge(out, "commits_wait_for_other_site", "1 if all synchronous "
 	    "standbys are in other sites than the primary",
 	    sites_list_is_remote(&local->state));
 }

@@ -12,6 +12,7 @@
 
 #include "backup/backups.h"
 #include "lib/agent_parts.h"
+#include "lib/allocate.h"
 #include "status/curves_keep.h"
 #include "status/explain.h"
 #include "status/history.h"
@@ -82,8 +83,7 @@ make_data(void *arg, json_t *reply)
 
 	json_object_set_new(more, "backup_is_late",
 	    json_boolean(backup_is_late(&local->state)));
-	json_object_update(data, more);
-	json_decref(more);
+	json_object_update_new(data, more);
 	return data;
 }
 
@@ -227,14 +227,10 @@ ui_answer(struct ui *ui, const struct ui_request *request)
 struct ui *
 ui_new(const struct control_parts *parts)
 {
-	struct ui *ui = calloc(1, sizeof(*ui));
+	struct ui *ui = allocate(sizeof(*ui));
 	unsigned i;
 
-	if (ui == NULL ||
-	    (ui->clusters = ui_clusters_new(parts->local)) == NULL) {
-		free(ui);
-		return NULL;
-	}
+	ui->clusters = ui_clusters_new(parts->local);
 	ui->parts = parts;
 	for (i = 0; i < SOURCES; i++)
 		ui->sources[i] = (struct ui_source){ .local = parts->local,

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/allocate.h"
 #include "lib/http_get.h"
 #include "ui_line.h"
 
@@ -61,10 +62,9 @@ static void answered(void *arg, const char *error, const char *body,
 struct ui_clusters *
 ui_clusters_new(const struct local *local)
 {
-	struct ui_clusters *clusters = calloc(1, sizeof(*clusters));
+	struct ui_clusters *clusters = allocate(sizeof(*clusters));
 
-	if (clusters != NULL)
-		clusters->local = local;
+	clusters->local = local;
 	return clusters;
 }
 

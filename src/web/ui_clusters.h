@@ -10,7 +10,7 @@
 
 struct ui_clusters;
 
-/* Creates the poller for other clusters.  Returns NULL if out of memory. */
+/* Creates the poller for other clusters. */
 struct ui_clusters *ui_clusters_new(const struct local *local);
 
 /*

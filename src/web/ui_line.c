@@ -54,14 +54,6 @@ ui_line_without(const char *address, const char *health, const char *text)
 	    text != NULL ? control_text(text) : json_null(), "hosts");
 }
 
-static json_t *
-text_or_null(const json_t *object, const char *key)
-{
-	json_t *value = json_object_get(object, key);
-
-	return json_is_string(value) ? json_incref(value) : json_null();
-}
-
 json_t *
 ui_line_of_status(const char *address, const json_t *status)
 {
@@ -77,14 +69,14 @@ ui_line_of_status(const char *address, const json_t *status)
 		    json_sprintf("%s:%lld", json_text(node, "host"),
 			(long long)json_number_of(node, "port")));
 	}
-	return json_pack("{s:o,s:s,s:o,s:o,s:i,s:i,s:i,s:o,s:o}", "address",
+	return json_pack("{s:o,s:s,s:s?,s:s?,s:i,s:i,s:i,s:s?,s:o}", "address",
 	    address != NULL ? control_text(address) : json_null(), "health",
 	    json_text(status, "health"), "cluster",
-	    text_or_null(status, "cluster"), "primary",
-	    text_or_null(status, "primary"), "nodes",
+	    json_text_or(status, "cluster", NULL), "primary",
+	    json_text_or(status, "primary", NULL), "nodes",
 	    (int)json_array_size(nodes), "reachable", reachable, "warnings",
 	    (int)json_array_size(warnings), "text",
-	    text_or_null(json_array_get(warnings, 0), "text"), "hosts", hosts);
+	    json_text_or(json_array_get(warnings, 0), "text", NULL), "hosts", hosts);
 }
 
 json_t *

@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 
+#include "lib/allocate.h"
 #include "web/http.h"
 
 #define PATIENCE_MS 2500 /* how long to wait for the coordinator */
@@ -56,16 +57,15 @@ static void
 renew(struct ui_source *source)
 {
 	struct local *local = source->local;
-	struct ui_query *question = NULL;
+	struct ui_query *question;
 
 	source->applied = local->state.applied;
 	source->coordinator = local_coordinator(local);
-	if (source->command != NULL)
-		question = malloc(sizeof(*question));
-	if (question == NULL) {
+	if (source->command == NULL) {
 		make(source, NULL);
 		return;
 	}
+	question = allocate(sizeof(*question));
 	*question = (struct ui_query){ source, ++source->question };
 	source->asked = local_clock(local);
 	source->calls->ask(source->calls->arg, source->command,

@@ -19,6 +19,7 @@
 #include "core/texts.h"
 #include "haproxy_front.h"
 #include "haproxy_text.h"
+#include "lib/allocate.h"
 #include "lib/child.h"
 #include "lib/child_process.h"
 #include "lib/fail.h"
@@ -271,8 +272,7 @@ write_ini(const struct gateway *g, const json_t *given, const char *last_lines,
 {
 	const struct gateway_conf *conf = &g->conf;
 	struct text_buffer out = { 0 };
-	char *text;
-	int result;
+	SCOPED_FREE char *text = NULL;
 
 	text_add(&out,
 	    ";; failover-gateway wrote this.\n"
@@ -312,9 +312,7 @@ write_ini(const struct gateway *g, const json_t *given, const char *last_lines,
 	add_tls(&out, g, given);
 	text_add(&out, "%s", last_lines);
 	text = text_finish(&out, NULL);
-	result = proxy_write(g, g->pgbouncer.file, text, errmsg);
-	free(text);
-	return result;
+	return proxy_write(g, g->pgbouncer.file, text, errmsg);
 }
 
 static bool

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
@@ -154,9 +155,10 @@ pool_roles_write(const struct gateway *g, bool is_running, char *errmsg)
 	const int known_count = is_running ?
 	    pgbouncer_ask(g, "SHOW USERS", POOL_ANSWER_MS, errmsg) :
 	    0;
-	char hash[2 * MD5_LEN + 1], *users, *hba;
+	SCOPED_FREE char *users = NULL;
+	SCOPED_FREE char *hba = NULL;
+	char hash[2 * MD5_LEN + 1];
 	uint8_t bytes[MD5_LEN];
-	bool is_written;
 
 	if (known_count < 0)
 		return -1;
@@ -164,11 +166,10 @@ pool_roles_write(const struct gateway *g, bool is_running, char *errmsg)
 		return fail(errmsg, "could not generate random bytes");
 	users = users_text(known_count, text_hex(hash, bytes, sizeof(bytes)));
 	hba = hba_text(&g->conf);
-	is_written = proxy_write(g, POOL_HBA_FILE, hba, errmsg) >= 0 &&
-	    proxy_write(g, POOL_USERS_FILE, users, errmsg) >= 0;
-	free(users);
-	free(hba);
-	return is_written ? 0 : -1;
+	if (proxy_write(g, POOL_HBA_FILE, hba, errmsg) < 0 ||
+	    proxy_write(g, POOL_USERS_FILE, users, errmsg) < 0)
+		return -1;
+	return 0;
 }
 
 /* ---- the sessions ---- */

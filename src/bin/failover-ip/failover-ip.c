@@ -94,7 +94,7 @@ ask_for_order(struct ip_service *service, bool starting)
 	struct agent_call call = { .run_dir = service->run_dir,
 		.timeout_ms = ANSWER_MS };
 	char *errmsg = call.errmsg;
-	json_t *result = NULL, *data;
+	json_auto_t *result = NULL;
 	int status;
 
 	if (service->order[0] != '\0' || find_run_dir(service, errmsg) == 0)
@@ -112,9 +112,7 @@ ask_for_order(struct ip_service *service, bool starting)
 		service->order[0] = '\0';
 		wait_because(service, errmsg);
 	}
-	data = json_incref(json_object_get(result, "data"));
-	json_decref(result);
-	return data;
+	return json_incref(json_object_get(result, "data"));
 }
 
 /*
@@ -126,16 +124,14 @@ member_has_address(const struct ip_service *service)
 {
 	struct agent_call call = { .run_dir = service->run_dir,
 		.timeout_ms = ANSWER_MS };
-	json_t *result = agent_call(&call, "status", json_object());
+	json_auto_t *result = agent_call(&call, "status", json_object());
 	const json_t *data = json_object_get(result, "data");
 	const json_t *ip = json_object_get(data, "virtual_ip");
-	int has = json_text(ip, "holder")[0] != '\0' &&
-	    strcmp(json_text(ip, "address"), service->address.text) == 0;
 
 	if (!json_is_false(json_object_get(data, "stale")))
-		has = -1;
-	json_decref(result);
-	return has;
+		return -1;
+	return json_text(ip, "holder")[0] != '\0' &&
+	    strcmp(json_text(ip, "address"), service->address.text) == 0;
 }
 
 /* ---- orders ---- */

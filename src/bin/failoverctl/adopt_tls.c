@@ -35,12 +35,11 @@ static bool
 set_tls(struct cli *cli, const struct replication_tls *tls, bool dry_run,
     struct answer *answer)
 {
-	json_t *set = json_pack("{s:s,s:s}", SETTING_SSLMODE,
+	json_auto_t *set = json_pack("{s:s,s:s}", SETTING_SSLMODE,
 	    sslmode_name(tls->mode), SETTING_SSLROOTCERT, tls->rootcert);
 	json_t *args = MESSAGE_JSON_OF(config_set, .set = set,
 	    .dry_run = dry_run);
 
-	json_decref(set);
 	if (cli_call(cli, "config-set", args, dry_run ? NULL : "config show",
 		answer) != EXIT_DONE)
 		return false;
@@ -196,7 +195,7 @@ adopt_tls_apply(struct cli *cli, const struct tls_plan *plan,
 static void
 check_host(struct cli *cli, json_t *args, struct answer *answer)
 {
-	json_t *check = json_copy(args);
+	json_auto_t *check = json_copy(args);
 
 	json_object_set_new(check, "dry_run", json_true());
 	json_object_set_new(check, "quiet",
@@ -208,7 +207,6 @@ check_host(struct cli *cli, json_t *args, struct answer *answer)
 		if (!json_flag(answer_data(answer), "busy"))
 			break;
 	}
-	json_decref(check);
 }
 
 int

@@ -58,7 +58,7 @@ split(const char *line, char name[NAME_SIZE])
 static bool
 is_s3(const json_t *spec)
 {
-	return strncmp(json_text(spec, "place"), "s3://", strlen("s3://")) == 0;
+	return text_starts(json_text(spec, "place"), "s3://");
 }
 
 static bool
@@ -163,20 +163,19 @@ read_lines(const char *path, struct answer *answer)
 static int
 read_credentials(const char *path, json_t *spec, struct answer *answer)
 {
-	json_t *lines = read_lines(path, answer), *found;
+	json_auto_t *lines = read_lines(path, answer);
+	json_auto_t *found = NULL;
 	char errmsg[ERRMSG_MAX];
 
 	if (lines == NULL)
 		return -1;
 	found = credentials_file_parse(lines, wanted_profile(), errmsg);
-	json_decref(lines);
 	if (found == NULL) {
 		answer_set(answer, EXIT_USAGE_ERROR, NULL,
 		    "could not use credentials file \"%s\": %s", path, errmsg);
 		return -1;
 	}
 	use_credentials(found, path, spec);
-	json_decref(found);
 	return 0;
 }
 
@@ -330,7 +329,8 @@ warn_if_ignored(const char *name, const json_t *spec)
 static int
 read_options(const struct cli *cli, json_t *spec, struct answer *answer)
 {
-	json_t *options = json_child(spec, "options"), *given = json_object();
+	json_t *options = json_child(spec, "options");
+	json_auto_t *given = json_object();
 	bool overridden = false;
 	const char *name;
 	json_t *value;
@@ -351,7 +351,6 @@ read_options(const struct cli *cli, json_t *spec, struct answer *answer)
 		}
 	json_object_foreach(given, name, value)
 		warn_if_ignored(name, spec);
-	json_decref(given);
 	if (overridden)
 		answer_set(answer, EXIT_USAGE_ERROR, NULL,
 		    "set the retention of full backups with --keep, such as "

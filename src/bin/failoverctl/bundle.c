@@ -16,6 +16,9 @@
 #include <unistd.h>
 
 #include "core/limits.h"
+#include "lib/allocate.h"
+#include "lib/fail.h"
+#include "lib/file.h"
 
 #define BLOCK		512
 
@@ -37,24 +40,23 @@ struct bundle *
 bundle_open(const char *path, const char *directory,
     const struct secrets *secrets, char *errmsg)
 {
-	struct bundle *bundle = calloc(1, sizeof(*bundle));
+	struct bundle *bundle;
+	FILE *file;
 	int fd;
 
-	if (bundle == NULL || strlen(path) >= sizeof(bundle->path)) {
-		snprintf(errmsg, ERRMSG_MAX, bundle == NULL ?
-		    "out of memory" : "file name is too long");
-		free(bundle);
+	if (strlen(path) >= sizeof(bundle->path)) {
+		fail(errmsg, "file name is too long");
 		return NULL;
 	}
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd == -1 || (bundle->file = fdopen(fd, "w")) == NULL) {
+	if (fd == -1 || (file = fdopen(fd, "w")) == NULL) {
 		snprintf(errmsg, ERRMSG_MAX, "could not create file "
 		    "\"%.300s\": %s", path, strerror(errno));
-		if (fd != -1)
-			close(fd);
-		free(bundle);
+		file_close(fd);
 		return NULL;
 	}
+	bundle = allocate(sizeof(*bundle));
+	bundle->file = file;
 	bundle->secrets = secrets;
 	snprintf(bundle->path, sizeof(bundle->path), "%s", path);
 	snprintf(bundle->directory, sizeof(bundle->directory), "%s",

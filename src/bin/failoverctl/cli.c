@@ -336,7 +336,7 @@ cli_call(struct cli *cli, const char *cmd, json_t *args, const char *look,
 		.width = terminal_width(STDERR_FILENO),
 	};
 	struct client_request request = {
-		.cmd = cmd, .args = args, 
+		.cmd = cmd, .args = args,
 		.timeout_ms = cli->timeout_ms, .look = look,
 		.progress = progress_line, .quiet = progress_quiet,
 		.context = &progress,
@@ -375,11 +375,9 @@ json_t *
 cli_peek(struct cli *cli, const char *cmd)
 {
 	SCOPED_ANSWER struct answer answer = { 0 };
-	json_t *data;
 
 	cli_call(cli, cmd, NULL, NULL, &answer);
-	data = json_incref(answer_data(&answer));
-	return data;
+	return json_incref(answer_data(&answer));
 }
 
 /* The text, the reasons behind it, and last what to do. */
@@ -615,22 +613,21 @@ int
 cli_call_confirmed(struct cli *cli, const char *cmd, json_t *args,
     const char *question, struct answer *answer)
 {
+	json_auto_t *owned = args;
 	char dry_run[32];
 
 	snprintf(dry_run, sizeof(dry_run), "%s-dry-run", cmd);
 	if (cli_has(cli, "--dry-run") || cli_is_asking(cli)) {
-		json_t *copy = json_copy(args);
+		json_t *copy = json_copy(owned);
 
 		json_object_set_new(copy, "dry_run", json_true());
 		cli_call(cli, dry_run, copy, NULL, answer);
 		if (cli_has(cli, "--dry-run") || answer->exit != EXIT_DONE)
-			goto out;
+			return answer->exit;
 		answer_clear(answer);
 	}
 	if (cli_confirm(cli, question, answer) == 0)
-		cli_call(cli, cmd, json_incref(args), "status", answer);
-out:
-	json_decref(args);
+		cli_call(cli, cmd, json_incref(owned), "status", answer);
 	return answer->exit;
 }
 

@@ -22,7 +22,7 @@ struct answer {
 	json_t *object;		/* {"exit","text","hint","data"}, ours */
 };
 
-/* An answer starts as { 0 }.  This clears a local one at the end of its block. */
+/* An answer starts as { 0 }.  This clears one at the end of its block. */
 #define SCOPED_ANSWER	[[gnu::cleanup(answer_clear)]]
 
 struct client_request {

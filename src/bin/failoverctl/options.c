@@ -11,6 +11,7 @@
 
 #include "core/texts.h"
 #include "core/typed.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "text.h"
@@ -140,9 +141,8 @@ store(struct parser *p, const struct option_rule *rule, const char *value)
 	if (rule->kind == VALUE_WORD && strlen(value) < sizeof(word))
 		value = typed_word(value, word, sizeof(word));
 	/* The name of a file need not be UTF-8. */
-	if (json_array_append_new(json_object_get(all, rule->name),
-	    json_string_nocheck(value)) != 0)
-		return fail(p->errmsg, "out of memory");
+	json_array_append_new(json_object_get(all, rule->name),
+	    json_string_nocheck(value));
 	return 0;
 }
 
@@ -294,9 +294,7 @@ options_read(struct options *options, const char *const *words,
 	int result;
 
 	*options = (struct options){ .values = json_object(),
-	    .argument = calloc(count + 1, sizeof(*options->argument)) };
-	if (options->values == NULL || options->argument == NULL)
-		return fail(errmsg, "out of memory");
+	    .argument = allocate((count + 1) * sizeof(*options->argument)) };
 	for (i = 0; i < count; i++) {
 		command = command_find(words[i]);
 		if (command == NULL)

@@ -69,17 +69,12 @@ print_line(FILE *out, const char *indent, char *line)
 static void
 join(char *line, const char *prefix, const json_t *words)
 {
-	size_t i;
-
-	for (i = 0; i < json_array_size(words); i++) {
-		text_append(line, LINE_SIZE, "%s%s",
-		    line[0] != '\0' ? ", " : "", prefix);
-		text_append(line, LINE_SIZE, "%s%s",
+	for (size_t i = 0; i < json_array_size(words); i++)
+		text_join(line, LINE_SIZE, ", ", "%s%s%s", prefix,
 		    prefix[0] != '\0' ? " " : "",
 		    json_is_string(json_array_get(words, i)) ?
 			json_string_value(json_array_get(words, i)) :
 			"?");
-	}
 }
 
 static void
@@ -150,14 +145,14 @@ print_head(FILE *out, const char *node, json_t *previews)
 						   "no failover manager was "
 						   "found");
 	if (json_text(own, "version")[0] != '\0')
-		text_append(line, sizeof(line), "%s%s", " ",
+		text_append(line, sizeof(line), " %s",
 		    json_text(own, "version"));
 	if (text_adopt_unpaused(previews) != NULL)
-		text_append(line, sizeof(line), "%s%s",
-		    "; first run: ", "patronictl pause --wait");
+		text_append(line, sizeof(line),
+		    "; first run: patronictl pause --wait");
 	else if (text_adopt_running(previews, running, sizeof(running)))
-		text_append(line, sizeof(line), "%s%s",
-		    "; adoption will wait for ", running);
+		text_append(line, sizeof(line), "; adoption will wait for %s",
+		    running);
 	print_line(out, "", line);
 }
 

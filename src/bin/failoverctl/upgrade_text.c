@@ -41,8 +41,8 @@ print_clean(FILE *out, const char *indent, const char *prefix, const char *text)
 }
 
 /* The names of the nodes are left out if every node has reported the finding. */
-static void
-print_findings(FILE *out, json_t *data, const char *key)
+void
+upgrade_print_findings(FILE *out, json_t *data, const char *key)
 {
 	const size_t asked = json_object_size(json_object_get(data, "nodes"));
 	char names[NAMES_SIZE];
@@ -60,18 +60,6 @@ print_findings(FILE *out, json_t *data, const char *key)
 			print_clean(out, "    ", "",
 			    json_text(finding, "remedy"));
 	}
-}
-
-void
-upgrade_print_notes(FILE *out, json_t *data)
-{
-	print_findings(out, data, "notes");
-}
-
-void
-upgrade_print_obstacles(FILE *out, json_t *data)
-{
-	print_findings(out, data, "obstacles");
 }
 
 static void
@@ -134,7 +122,7 @@ upgrade_print_plan(FILE *out, json_t *data)
 	    json_flag(data, "has_poolers") ? "PgBouncer holds its clients" :
 					     "all sessions are closed");
 	print_nodes(out, data);
-	upgrade_print_notes(out, data);
+	upgrade_print_findings(out, data, "notes");
 	json_array_foreach(json_object_get(json_object_get(data, "losses"),
 			       "messages"),
 	    i, result)

@@ -9,7 +9,7 @@
 
 /* Each function takes the data of the agent's answer. */
 void upgrade_print_plan(FILE *out, json_t *data);
-void upgrade_print_notes(FILE *out, json_t *data);
-void upgrade_print_obstacles(FILE *out, json_t *data);
+/* key is "notes" or "obstacles". */
+void upgrade_print_findings(FILE *out, json_t *data, const char *key);
 
 #endif

@@ -17,6 +17,7 @@
 #include "core/quantity.h"
 #include "core/texts.h"
 #include "core/typed.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "when_internal.h"
@@ -279,18 +280,15 @@ resolve_in_zone(const struct parsed_time *w, enum when_side side, time_t now,
     time_t *at, char *errmsg)
 {
 	const char *own = getenv("TZ");
-	char *saved = own != NULL ? strdup(own) : NULL;
+	SCOPED_FREE char *saved = own != NULL ? allocate_text(own) : NULL;
 	int result;
 
-	if ((own != NULL && saved == NULL) || setenv("TZ", w->zone, 1) != 0) {
-		free(saved);
+	if (setenv("TZ", w->zone, 1) != 0)
 		return fail(errmsg, "out of memory");
-	}
 	tzset();
 	result = resolve(w, side, now, at, errmsg);
 	(void)(saved != NULL ? setenv("TZ", saved, 1) : unsetenv("TZ"));
 	tzset();
-	free(saved);
 	return result;
 }
 

@@ -144,11 +144,10 @@ has_no_blockers(struct adopt_command *a, bool dry_run)
 static bool
 set_settings(struct adopt_command *a, json_t *values, bool dry_run)
 {
-	json_t *done = cli_fetch(a->cli, "config-set",
+	json_auto_t *done = cli_fetch(a->cli, "config-set",
 	    MESSAGE_JSON_OF(config_set, .set = values, .dry_run = dry_run),
 	    &a->answer);
 
-	json_decref(done);
 	return done != NULL;
 }
 
@@ -370,7 +369,7 @@ cmd_adopt(struct cli *cli)
 {
 	struct adopt_command a = { .cli = cli, .undo = cli_has(cli, "--undo") };
 	char errmsg[ERRMSG_MAX];
-	json_t *settings;
+	json_auto_t *settings = NULL;
 
 	if (!cli_node(cli, 1, &a.node))
 		return EXIT_USAGE_ERROR;
@@ -383,7 +382,6 @@ cmd_adopt(struct cli *cli)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
 	a.previews = json_object();
 	run(&a, settings);
-	json_decref(settings);
 	json_decref(a.previews);
 	json_decref(a.state);
 	return cli_finish_settled(cli, NULL, &a.answer);

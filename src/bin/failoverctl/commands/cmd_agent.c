@@ -158,20 +158,18 @@ rolling_order(const json_t *status)
 static int
 restart_all(struct cli *cli, struct answer *answer)
 {
-	json_t *order, *name;
+	json_auto_t *order = NULL;
+	json_t *name;
 	size_t i;
-	int result = 0;
 
 	if (await_complete(cli, answer) == -1)
 		return -1;
 	order = rolling_order(answer_data(answer));
 	json_array_foreach(order, i, name)
-		if (result == 0 &&
-		    (result = restart_one(cli, json_string_value(name),
-			 answer)) == 0)
-			result = await_complete(cli, answer);
-	json_decref(order);
-	return result;
+		if (restart_one(cli, json_string_value(name), answer) != 0 ||
+		    await_complete(cli, answer) != 0)
+			return -1;
+	return 0;
 }
 
 static int

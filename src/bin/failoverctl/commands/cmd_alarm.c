@@ -106,7 +106,9 @@ cmd_alarm(struct cli *cli)
 {
 	struct alarm_totals totals = { 0 };
 	struct answer answer = { 0 };
-	json_t *nodes, *node, *results;
+	json_auto_t *nodes = NULL;
+	json_auto_t *results = NULL;
+	json_t *node;
 	const char *only;
 	size_t i;
 
@@ -137,8 +139,6 @@ cmd_alarm(struct cli *cli)
 		json_object_set_new(answer.object, "data",
 		    json_pack("{s:O}", "nodes", results));
 	}
-	json_decref(results);
-	json_decref(nodes);
 	return cli_finish(cli, &answer);
 }
 

@@ -131,14 +131,14 @@ int
 backup_await(struct cli *cli, const char *what, unsigned number,
     struct answer *answer)
 {
-	json_t *agreed = answer_take_data(answer), *state, *all, *repository;
+	json_auto_t *agreed = answer_take_data(answer);
+	json_t *state, *all, *repository;
 	const json_int_t applied = json_number_of(agreed, "applied");
 	struct job_wait waiting = { .failures = -1,
 		.last_run = json_number_of(agreed, "last_run") };
 	struct polling polling = { .every_ms = BACKUP_POLL_MS };
 	bool over = agreed == NULL;
 
-	json_decref(agreed);
 	while (!over && backup_poll(cli, &polling, answer) &&
 	    (state = backup_state(cli, NULL, answer)) != NULL) {
 		all = json_object_get(state, "repositories");
@@ -230,9 +230,9 @@ backup_list(struct cli *cli, json_t *previews)
 {
 	const struct table_style style = cli_style(cli, stdout);
 	SCOPED_ANSWER struct answer answer = { 0 };
-	json_t *found = backup_work(cli,
-		   &(struct backup_request){ .verb = VERB_LIST }, &answer),
-	       *one;
+	json_auto_t *found = backup_work(cli,
+		   &(struct backup_request){ .verb = VERB_LIST }, &answer);
+	json_t *one;
 	json_t *state = found != NULL ? backup_state(cli, NULL, &answer) : NULL;
 	int status = EXIT_DONE;
 	size_t i;
@@ -248,7 +248,6 @@ backup_list(struct cli *cli, json_t *previews)
 		if (!cli->json)
 			table_backups(stdout, one, &style);
 	}
-	json_decref(found);
 	if (state == NULL)
 		return cli_finish(cli, &answer);
 	answer_set(&answer, status, NULL, "%s", "");

@@ -336,15 +336,13 @@ static const char *
 print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 {
 	const struct backup_expiry expiry = backup_expiry_read(look);
-	json_t *now = retention_options(spec),
-	       *then = retention_options(before);
+	json_auto_t *now = retention_options(spec);
+	json_auto_t *then = retention_options(before);
 	const bool same_options = before != NULL && json_equal(now, then);
 	const bool unchanged = same_options &&
 	    json_number_of(spec, "keep_days") ==
 		json_number_of(before, "keep_days");
 
-	json_decref(now);
-	json_decref(then);
 	if (expiry.retention != NULL)
 		cli_note("%s", expiry.retention);
 	print_deletions(&expiry,
@@ -358,9 +356,7 @@ print_expiry(const json_t *look, const json_t *spec, const json_t *before)
 	 * If the pgBackRest options are unchanged, --keep deletes only WAL that
 	 * no backup can use, so no confirmation is needed.
 	 */
-	if (same_options)
-		return "";
-	if (json_array_size(expiry.wal) > 0)
+	if (!same_options && json_array_size(expiry.wal) > 0)
 		return "Old WAL will be deleted. ";
 	return "";
 }
@@ -559,14 +555,13 @@ hand_over_key(struct backup_setup *s)
 static int
 apply_setup(struct backup_setup *s)
 {
-	json_t *made = backup_work(s->cli,
+	json_auto_t *made = backup_work(s->cli,
 	    &(struct backup_request){ .verb = VERB_CREATE,
 		.spec = s->spec,
 		.take_over = cli_has(s->cli, "--take-over") },
 	    &s->answer);
 	struct answer restart = { 0 };
 
-	json_decref(made);
 	if (made == NULL ||
 	    cli_call(s->cli, "backup-secret", json_incref(s->spec), NULL,
 		&s->answer) != EXIT_DONE)
@@ -649,7 +644,7 @@ set_up(struct cli *cli, unsigned number, const char *place, json_t *previews,
 	struct backup_setup s = {
 		.cli = cli, .number = number, .spec = json_object()
 	};
-	json_t *state = backup_state(cli, NULL, &s.answer);
+	json_auto_t *state = backup_state(cli, NULL, &s.answer);
 	const json_t *all = json_object_get(state, "repositories");
 	int result = state != NULL ? 0 : -1;
 
@@ -686,7 +681,6 @@ set_up(struct cli *cli, unsigned number, const char *place, json_t *previews,
 	backup_adopt_free(&s.adoption);
 	json_decref(s.spec);
 	json_decref(s.look);
-	json_decref(state);
 	return result;
 }
 
@@ -697,14 +691,13 @@ backup_setup(struct cli *cli)
 		   *second = cli_argument(cli, 3);
 	const bool also = cli_has(cli, "--also");
 	int status = EXIT_DONE;
-	json_t *previews;
+	json_auto_t *previews = json_array();
 
 	if (second != NULL && !also)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL,
 		    "unexpected argument \"%.100s\"; put a schedule in quotes, "
 		    "and use --also for a second repository",
 		    second);
-	previews = json_array();
 	if (set_up(cli, also && second == NULL, first, previews, &status) ==
 		0 &&
 	    (second == NULL ||
@@ -715,7 +708,6 @@ backup_setup(struct cli *cli)
 		json_decref(cli_settled_status(cli, NULL));
 		status = backup_list(cli, previews);
 	}
-	json_decref(previews);
 	return status;
 }
 
@@ -759,17 +751,15 @@ static bool
 reload_all(struct cli *cli)
 {
 	SCOPED_ANSWER struct answer answer = { 0 };
-	json_t *names = json_array(), *name;
+	json_auto_t *names = json_array();
+	json_t *name;
 	bool has_reloaded = cli_find_data_nodes(cli, NULL, names, &answer) == 0;
 	size_t i;
 
-	json_array_foreach(names, i, name) {
+	json_array_foreach(names, i, name)
 		has_reloaded &= cli_call(cli, "reload",
 				    json_pack("{s:O}", "node", name), "status",
 				    &answer) == EXIT_DONE;
-		answer_clear(&answer);
-	}
-	json_decref(names);
 	return has_reloaded;
 }
 

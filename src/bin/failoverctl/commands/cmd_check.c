@@ -10,15 +10,6 @@
 
 #define NAGIOS_UNKNOWN	3
 
-/* No answer, in a monitor's form. */
-static int
-say_unknown(struct answer *answer)
-{
-	printf("FAILOVERD UNKNOWN - %s\n", answer_text(answer));
-	answer_clear(answer);
-	return NAGIOS_UNKNOWN;
-}
-
 static int
 cmd_check(struct cli *cli)
 {
@@ -37,9 +28,12 @@ cmd_check(struct cli *cli)
 	args = json_pack("{s:s*}", "node", node);
 	status = cli_call(cli, "check", args, NULL, &answer);
 	data = answer_data(&answer);
-	if (!json_is_array(json_object_get(data, "nodes")))
-		return nagios ? say_unknown(&answer) :
-		    cli_finish(cli, &answer);
+	if (!json_is_array(json_object_get(data, "nodes"))) {
+		if (!nagios)
+			return cli_finish(cli, &answer);
+		printf("FAILOVERD UNKNOWN - %s\n", answer_text(&answer));
+		return NAGIOS_UNKNOWN;
+	}
 	if (cli->json)
 		cli_print_json(answer.object);
 	else if (nagios)

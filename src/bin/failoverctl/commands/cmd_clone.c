@@ -137,18 +137,18 @@ check_keys(const struct cli *cli, json_t *conf, bool witness, char *errmsg)
 static json_t *
 make_conf(const struct cli *cli, bool witness, char *errmsg)
 {
-	json_t *conf = argument_object(cli, "--conf", errmsg);
+	json_auto_t *conf = argument_object(cli, "--conf", errmsg);
 	char agent[ADDRESS_MAX_LEN + 1], postgres[ADDRESS_MAX_LEN + 1];
 
 	if (conf == NULL)
 		return NULL;
 	if (cli_has(cli, "--advertise") && argument_address(
 	    cli_value(cli, "--advertise"), PORT_AGENT, agent, errmsg) == -1)
-		goto failed;
+		return NULL;
 	if (cli_has(cli, "--pg-advertise") && argument_address(
 	    cli_value(cli, "--pg-advertise"), PORT_POSTGRES, postgres,
 	    errmsg) == -1)
-		goto failed;
+		return NULL;
 	if (add_key(conf, "advertise", cli_has(cli, "--advertise") ?
 	    agent : NULL, errmsg) == -1 ||
 	    add_key(conf, "postgresql.advertise",
@@ -160,11 +160,8 @@ make_conf(const struct cli *cli, bool witness, char *errmsg)
 	    errmsg) == -1 ||
 	    add_key(conf, "postgresql.data_dir", cli_value(cli, "--observe"),
 	    errmsg) == -1 || check_keys(cli, conf, witness, errmsg) == -1)
-		goto failed;
-	return conf;
-failed:
-	json_decref(conf);
-	return NULL;
+		return NULL;
+	return json_incref(conf);
 }
 
 /* Returns the clone_job of the command line, or NULL with errmsg. */
@@ -255,22 +252,19 @@ finish_witness(struct cli *cli, struct answer *answer)
 static void
 name_differences(struct cli *cli)
 {
-	json_t *status = cli_settled_status(cli, NULL);
+	json_auto_t *status = cli_settled_status(cli, NULL);
 	SCOPED_ANSWER struct answer answer = { 0 };
 
 	if (json_is_null(json_object_get(status, "observed")))
 		(void)cli_call(cli, "config-differences", NULL, NULL, &answer);
-	json_decref(status);
 }
 
-/* Takes args over. */
 static int
 call(struct cli *cli, json_t *args, struct answer *answer)
 {
 	if (request_clone(cli, args, answer) == EXIT_REFUSED &&
 	    ask_for_key(cli, args, answer))
 		request_clone(cli, args, answer);
-	json_decref(args);
 	if (answer->exit == EXIT_DONE &&
 	    strcmp(cli->command->name, "add-witness") == 0)
 		return finish_witness(cli, answer);
@@ -286,7 +280,7 @@ ask_for_node(struct cli *cli, bool witness)
 	struct answer answer = { 0 };
 	struct target target;
 	char name[NAME_MAX_LEN + 1], errmsg[ERRMSG_MAX];
-	json_t *args;
+	json_auto_t *args = NULL;
 
 	if (cli_has(cli, "--cancel"))
 		return cli_cancel(cli);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "../cli.h"
+#include "lib/json_text.h"
 #include "net/control.h"
 
 #define ASK_MS	2000
@@ -48,19 +49,15 @@ static const char zsh_script[] =
 void
 complete_names(struct cli *cli, const char *cmd, const char *list)
 {
-	SCOPED_ANSWER struct answer answer = { 0 };
-	json_t *rows, *row;
-	const char *name;
+	json_auto_t *data = NULL;
+	json_t *row;
 	size_t i;
 
 	cli->timeout_ms = ASK_MS;
-	cli_call(cli, cmd, NULL, NULL, &answer);
-	rows = json_object_get(answer_data(&answer), list);
-	json_array_foreach(rows, i, row) {
-		name = json_string_value(json_object_get(row, "name"));
-		if (name != NULL)
-			printf("%s\n", name);
-	}
+	data = cli_peek(cli, cmd);
+	json_array_foreach(json_object_get(data, list), i, row)
+		if (json_is_string(json_object_get(row, "name")))
+			puts(json_text(row, "name"));
 }
 
 static void

@@ -7,8 +7,9 @@
 
 #include "../argument.h"
 #include "../config/config_change.h"
-#include "../setting.h"
+#include "core/settings.h"
 #include "core/typed.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "net/control.h"
 
@@ -58,16 +59,26 @@ static int
 add_parameter(json_t *values, const char *name, const char *value, char *errmsg)
 {
 	const json_t *before = json_object_get(values, name);
-	char *bare = strdup(value);
-	json_t *text = json_string(bare != NULL && bare[0] == '\'' ?
+	SCOPED_FREE char *bare = allocate_text(value);
+	json_t *text = json_string(bare[0] == '\'' ?
 	    typed_bare(bare) : bare);
 	const bool twice = before != NULL && !json_equal(before, text);
 
-	free(bare);
 	if (json_object_set_new(values, name, text) != 0)
 		return fail(errmsg, "\"%s\" is not valid UTF-8", name);
 	return twice ? fail(errmsg, "\"%s\" is given twice, with different "
 	    "values", name) : 0;
+}
+
+/* Turns "32 m" into "32MB".  The coordinator refuses an invalid value. */
+static const char *
+setting_plain(const char *name, const char *value, char out[SETTING_TEXT_MAX])
+{
+	char errmsg[ERRMSG_MAX];
+	int64_t number;
+
+	return settings_parse(name, value, &number, errmsg) == 0 ?
+	    settings_format(name, number, out) : value;
 }
 
 /*
@@ -78,7 +89,7 @@ static int
 read_changes(const struct cli *cli, bool set, json_t *own, json_t *parameters,
     char *errmsg)
 {
-	char name[CONFIGURATION_NAME_MAX + 2], text[SETTING_PLAIN_MAX];
+	char name[CONFIGURATION_NAME_MAX + 2], text[SETTING_TEXT_MAX];
 	const char *word, *value;
 	bool is_own;
 	unsigned i;
@@ -141,19 +152,15 @@ change_parameters(struct cli *cli, bool set, json_t *own, json_t *parameters)
 static int
 change(struct cli *cli, bool set)
 {
-	json_t *own = json_object(), *parameters = json_object();
+	json_auto_t *own = json_object();
+	json_auto_t *parameters = json_object();
 	char errmsg[ERRMSG_MAX];
-	int status;
 
 	if (read_changes(cli, set, own, parameters, errmsg) != 0)
-		status = cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
-	else if (json_object_size(parameters) == 0)
-		status = change_own(cli, own);
-	else
-		status = change_parameters(cli, set, own, parameters);
-	json_decref(own);
-	json_decref(parameters);
-	return status;
+		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
+	if (json_object_size(parameters) == 0)
+		return change_own(cli, own);
+	return change_parameters(cli, set, own, parameters);
 }
 
 static int

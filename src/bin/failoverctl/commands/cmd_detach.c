@@ -132,7 +132,8 @@ cmd_detach(struct cli *cli)
 {
 	const bool dry_run = cli_has(cli, "--dry-run");
 	const bool lost = cli_has(cli, "--cluster-lost");
-	json_t *args = json_pack("{s:b}", "dry_run", dry_run), *data;
+	json_auto_t *args = json_pack("{s:b}", "dry_run", dry_run);
+	json_auto_t *data = NULL;
 	struct answer answer = { 0 };
 	int status;
 
@@ -145,8 +146,6 @@ cmd_detach(struct cli *cli)
 	status = cli_finish(cli, &answer);
 	if (data != NULL && !cli->json)
 		print_repositories(data, lost);
-	json_decref(data);
-	json_decref(args);
 	return status;
 }
 

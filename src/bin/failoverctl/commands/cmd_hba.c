@@ -11,6 +11,7 @@
 #include "configuration/configuration_file.h"
 #include "configuration/rule_list.h"
 #include "core/typed.h"
+#include "lib/allocate.h"
 #include "lib/child_process.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -203,8 +204,8 @@ static int
 edit_rules(struct hba_command *hba)
 {
 	struct cli *cli = hba->change.cli;
+	SCOPED_FREE char *present = NULL;
 	char errmsg[ERRMSG_MAX], *text;
-	bool same;
 
 	if (write_draft(hba) != 0)
 		return -1;
@@ -220,10 +221,8 @@ edit_rules(struct hba_command *hba)
 	if (config_open(&hba->change, cli, true) != 0 ||
 	    config_check_same_rules(&hba->change, hba->ident) != 0)
 		return -1;
-	text = config_rules_of(&hba->change, hba->change.reference, hba->ident);
-	same = text != NULL && strcmp(text, hba->list) == 0;
-	free(text);
-	if (!same)
+	present = config_rules_of(&hba->change, hba->change.reference, hba->ident);
+	if (strcmp(present, hba->list) != 0)
 		return refuse(hba,
 		    "the rules were changed by someone else while the editor "
 		    "was open");
@@ -312,8 +311,6 @@ read_present(struct hba_command *hba, struct cli *cli, bool to_change)
 		return -1;
 	hba->list = config_rules_of(change,
 	    node != NULL ? node : change->reference, hba->ident);
-	if (hba->list == NULL)
-		return refuse(hba, "out of memory");
 	return hba_rules_parse(&hba->rules, hba->list, hba->ident, errmsg) ==
 		0 ?
 	    0 :

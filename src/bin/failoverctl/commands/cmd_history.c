@@ -12,18 +12,16 @@ cmd_history(struct cli *cli)
 {
 	const char *text = cli_argument(cli, 1);
 	struct table_style style = cli_style(cli, stdout);
-	json_t *args = json_object(), *history, *observed;
+	json_t *args = NULL, *history, *observed;
 	SCOPED_ANSWER struct answer answer = { 0 };
 	int64_t epoch;
 
 	if (text != NULL) {
-		if (typed_number(text, &epoch) != 0 || epoch < 1) {
-			json_decref(args);
+		if (typed_number(text, &epoch) != 0 || epoch < 1)
 			return cli_fail(cli, EXIT_USAGE_ERROR, "Run "
 			    "\"failoverctl history\" to list the epochs.",
 			    "\"%.100s\" is not a valid epoch number", text);
-		}
-		json_object_set_new(args, "epoch", json_integer(epoch));
+		args = json_pack("{s:I}", "epoch", (json_int_t)epoch);
 	}
 	if (cli_call(cli, "history", args, NULL, &answer) != EXIT_DONE ||
 	    cli->json)

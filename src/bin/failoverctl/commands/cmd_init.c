@@ -509,19 +509,17 @@ is_refresh(const struct init *init)
 static size_t
 count_members(struct init *init)
 {
-	json_t *agent = cli_fetch(init->cli, "ping", NULL, &init->answer);
+	json_auto_t *agent = cli_fetch(init->cli, "ping", NULL, &init->answer);
 	size_t members = 0;
 
 	for (int waited_ms = 0; json_flag(agent, "initialized") && members == 0 &&
 	    waited_ms < SETTLE_MS; waited_ms += 100) {
-		answer_clear(&init->answer);
 		(void)poll(NULL, 0, waited_ms > 0 ? 100 : 0);
 		(void)cli_call(init->cli, "status", NULL, NULL, &init->answer);
 		members = json_array_size(json_object_get(
 		    answer_data(&init->answer), "nodes"));
 	}
 	answer_clear(&init->answer);
-	json_decref(agent);
 	return members;
 }
 
@@ -533,7 +531,7 @@ static int
 prepare_refresh(struct init *init)
 {
 	struct cli *cli = init->cli;
-	json_t *plan;
+	json_auto_t *plan = NULL;
 	size_t members;
 	int result;
 
@@ -551,7 +549,6 @@ prepare_refresh(struct init *init)
 	result = plan == NULL ? -1 : cli_confirm_plan(cli, &init->answer,
 	    "The staging copy in \"%s\" will be replaced, and all changes to it "
 	    "will be lost.", init->conf.data_dir);
-	json_decref(plan);
 	return result == 0 && members > 0 ? end_staging_cluster(init) : result;
 }
 
@@ -826,17 +823,14 @@ cmd_init(struct cli *cli)
 {
 	struct init init = { .cli = cli };
 	char errmsg[ERRMSG_MAX];
-	json_t *settings = argument_object(cli, "--set", errmsg);
+	json_auto_t *settings = argument_object(cli, "--set", errmsg);
 	bool dry_run = cli_has(cli, "--dry-run"), begun, used = false;
 
 	if (settings == NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
-	if (!cli_check_site(cli)) {
-		json_decref(settings);
+	if (!cli_check_site(cli))
 		return EXIT_USAGE_ERROR;
-	}
 	if (check_options(&init) == -1) {
-		json_decref(settings);
 		json_decref(init.repository);
 		json_decref(init.to);
 		return cli_finish(cli, &init.answer);
@@ -851,7 +845,6 @@ cmd_init(struct cli *cli)
 		    has_cluster(init.conf.data_dir);
 		create_cluster(&init, settings);
 	}
-	json_decref(settings);
 	json_decref(init.repository);
 	json_decref(init.to);
 	/* Unknown outcome: the agent may be at it, so its file must stay. */

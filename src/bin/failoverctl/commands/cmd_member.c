@@ -188,7 +188,8 @@ read_certificate(const char *path, char *errmsg)
 }
 
 static int
-print_request(struct answer *answer, const char *request, const char *node)
+print_request(const struct answer *answer, const char *request,
+    const char *node)
 {
 	/* Alone on stdout, so that it can go into a file. */
 	printf("%s", request);
@@ -197,7 +198,6 @@ print_request(struct answer *answer, const char *request, const char *node)
 	    answer_text(answer));
 	cli_note("  failoverctl rotate certificate %s --certificate FILE",
 	    node);
-	answer_clear(answer);
 	return EXIT_DONE;
 }
 
@@ -236,12 +236,10 @@ cmd_rotate(struct cli *cli)
 	if (cli_has(cli, "--revoke"))
 		json_object_set_new(args, "revoke", json_true());
 	cli_call(cli, "rotate", args, "events", &answer);
-	line = json_string_value(json_object_get(answer_data(&answer),
-	    "request"));
+	line = json_text_or(answer_data(&answer), "request", NULL);
 	if (line != NULL && !cli->json)
 		return print_request(&answer, line, node);
-	line = json_string_value(json_object_get(answer_data(&answer),
-	    "authorized_keys"));
+	line = json_text_or(answer_data(&answer), "authorized_keys", NULL);
 	if (line == NULL || cli->json)
 		return cli_finish(cli, &answer);
 	printf("%s\n\n"

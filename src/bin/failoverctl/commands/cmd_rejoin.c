@@ -15,17 +15,14 @@
 static void
 await_streaming(struct cli *cli, const char *node, struct answer *answer)
 {
-	json_t *status = cli_settled_status(cli, node), *line;
-	size_t i;
+	json_auto_t *status = cli_settled_status(cli, node);
+	const json_t *line = json_find(json_object_get(status, "nodes"), "name",
+	    node);
 
-	json_array_foreach(json_object_get(status, "nodes"), i, line)
-		if (strcmp(json_text(line, "name"), node) == 0 &&
-		    strcmp(json_text(line, "state"), "streaming") == 0 &&
-		    json_object_get(answer_data(answer), "plan") == NULL)
-			json_object_set_new(answer->object, "text",
-			    json_sprintf("%s was cloned again and is a "
-			    "streaming standby", node));
-	json_decref(status);
+	if (strcmp(json_text(line, "state"), "streaming") == 0 &&
+	    json_object_get(answer_data(answer), "plan") == NULL)
+		json_object_set_new(answer->object, "text", json_sprintf(
+		    "%s was cloned again and is a streaming standby", node));
 }
 
 /* Returns -1 with the answer set if the operator wants to keep late commits. */

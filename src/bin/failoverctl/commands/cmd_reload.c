@@ -78,7 +78,9 @@ cli_find_data_nodes(struct cli *cli, const char *node, json_t *names,
 static int
 cmd_reload(struct cli *cli)
 {
-	json_t *names, *nodes, *name;
+	json_auto_t *names = json_array();
+	json_auto_t *nodes = json_array();
+	json_t *name;
 	struct answer answer = { 0 };
 	unsigned failed = 0;
 	const char *node;
@@ -86,27 +88,20 @@ cmd_reload(struct cli *cli)
 
 	if (!cli_node(cli, 1, &node))
 		return EXIT_USAGE_ERROR;
-	names = json_array();
-	nodes = json_array();
 	if (cli_find_data_nodes(cli, node, names, &answer) == -1)
 		return cli_finish(cli, &answer);
 	json_array_foreach(names, i, name) {
 		failed += cli_call(cli, "reload", json_pack("{s:O}", "node",
 		    name), "status", &answer) != EXIT_DONE;
 		/* There is no such node, or it is not ours: nobody was asked. */
-		if (json_array_size(names) == 1 && answer.exit == EXIT_REFUSED) {
-			json_decref(names);
-			json_decref(nodes);
+		if (json_array_size(names) == 1 && answer.exit == EXIT_REFUSED)
 			return cli_finish(cli, &answer);
-		}
 		take_answer(cli, json_string_value(name), &answer, nodes);
-		answer_clear(&answer);
 	}
 	/* The warnings come as progress. */
 	if (failed == 0 && cli_call(cli, "config-differences", NULL, NULL,
 	    &answer) == ANSWER_INTERRUPTED)
 		return cli_finish(cli, &answer);
-	answer_clear(&answer);
 	if (failed == 0)
 		answer_set(&answer, EXIT_DONE, NULL, "done");
 	else
@@ -116,9 +111,8 @@ cmd_reload(struct cli *cli)
 		    "%u of %zu nodes could not apply all of their "
 		    "configuration",
 		    failed, json_array_size(names));
-	json_object_set_new(answer.object, "data", json_pack("{s:o}", "nodes",
+	json_object_set_new(answer.object, "data", json_pack("{s:O}", "nodes",
 	    nodes));
-	json_decref(names);
 	return cli_finish(cli, &answer);
 }
 

@@ -198,24 +198,21 @@ await_removal(struct cli *cli, const json_t *restore)
 static bool
 is_utf8(const char *text)
 {
-	json_t *string = json_string(text);
-	const bool valid = string != NULL;
+	json_auto_t *string = json_string(text);
 
-	json_decref(string);
-	return valid;
+	return string != NULL;
 }
 
 static json_t *
 make_plan(struct cli *cli, struct answer *answer)
 {
 	char errmsg[ERRMSG_MAX];
-	json_t *to = point_read_aloud(cli_value(cli, "--to"), clock_wall_us(),
+	json_auto_t *to = point_read_aloud(cli_value(cli, "--to"), clock_wall_us(),
 	    errmsg);
 	const struct backup_request request = { .verb = VERB_PLAN,
 		.target = to,
 		.on_node = cli_value(cli, "--node"),
 		.dir = cli_value(cli, "--data-dir") };
-	json_t *plan = NULL;
 
 	if (to == NULL)
 		answer_set(answer, EXIT_USAGE_ERROR, NULL, "%s", errmsg);
@@ -223,9 +220,8 @@ make_plan(struct cli *cli, struct answer *answer)
 		answer_set(answer, EXIT_USAGE_ERROR, NULL,
 		    "--data-dir must be valid UTF-8");
 	else
-		plan = backup_work(cli, &request, answer);
-	json_decref(to);
-	return plan;
+		return backup_work(cli, &request, answer);
+	return NULL;
 }
 
 static int
@@ -379,8 +375,7 @@ static int
 cmd_restore(struct cli *cli)
 {
 	struct answer answer = { 0 };
-	json_t *state;
-	int status;
+	json_auto_t *state = NULL;
 
 	if (cli_has(cli, "--find"))
 		return !cli_has_any(cli, "--to", "--accept", "--cancel",
@@ -408,9 +403,7 @@ cmd_restore(struct cli *cli)
 	state = backup_state(cli, NULL, &answer);
 	if (state == NULL)
 		return cli_finish(cli, &answer);
-	status = act(cli, json_object_get(state, "restore"));
-	json_decref(state);
-	return status;
+	return act(cli, json_object_get(state, "restore"));
 }
 
 static const struct option_rule restore_options[] = {

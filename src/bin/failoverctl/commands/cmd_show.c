@@ -64,7 +64,8 @@ print_events(struct cli *cli, const struct answer *answer, json_int_t after)
 static int
 fetch_events(struct cli *cli, json_int_t after, bool older, struct answer *answer)
 {
-	json_t *all = json_array(), *page, *last;
+	json_auto_t *all = json_array();
+	json_t *page, *last;
 
 	while (cli_call(cli, "events", json_pack("{s:I,s:b}", "after", after,
 	    "older", older), NULL, answer) == EXIT_DONE) {
@@ -76,9 +77,7 @@ fetch_events(struct cli *cli, json_int_t after, bool older, struct answer *answe
 			break;
 		}
 		after = json_integer_value(last);
-		answer_clear(answer);
 	}
-	json_decref(all);
 	return answer->exit;
 }
 
@@ -86,7 +85,7 @@ fetch_events(struct cli *cli, json_int_t after, bool older, struct answer *answe
 static int
 follow_events(struct cli *cli, json_int_t after)
 {
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 	struct polling polling = { FOLLOW_MS, .waits = true };
 	bool lost = false;
 
@@ -100,7 +99,6 @@ follow_events(struct cli *cli, json_int_t after)
 			    answer_text(&answer));
 			lost = true;
 		}
-		answer_clear(&answer);
 	}
 	interrupt_end();
 	return EXIT_DONE;

@@ -79,8 +79,7 @@ add_node_file(struct support *s, const char *node, const char *file)
 
 	snprintf(name, sizeof(name), "%s/%s", node, file);
 	if (ask_node(s, node, file, 0, &answer) == EXIT_DONE) {
-		text = json_string_value(json_object_get(answer_data(&answer),
-		    "text"));
+		text = json_text_or(answer_data(&answer), "text", NULL);
 		if (text != NULL)
 			add(s, name, text, strlen(text),
 			    (unsigned)json_number_of(answer_data(&answer),
@@ -95,7 +94,7 @@ static bool
 add_node_log(struct support *s, const char *node)
 {
 	json_int_t from = 0, next;
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 	unsigned hidden = 0;
 	char name[128], *all;
 	const char *text;
@@ -113,15 +112,12 @@ add_node_log(struct support *s, const char *node)
 		if (more)
 			text_add(&lines, "%s", text);
 		from = next;
-		answer_clear(&answer);
 	}
 	if ((all = text_finish(&lines, NULL)) == NULL)
 		return false;
-	if (more) {
+	if (more)
 		text_add(&s->contents, "%s: %s, %s\n", node, from == 0 ?
 		    "MISSING" : "log is incomplete", answer_text(&answer));
-		answer_clear(&answer);
-	}
 	snprintf(name, sizeof(name), "%s/recent.log", node);
 	if (from != 0)
 		add(s, name, all, lines.len, hidden);
@@ -220,7 +216,7 @@ add_answers(struct support *s)
 	static const char *const commands[] = { "config-show", "ping", "status",
 		"explain", "events", "history", "jobs", "check" };
 	json_t *nodes = json_array();
-	struct answer answer = { 0 };
+	SCOPED_ANSWER struct answer answer = { 0 };
 	char name[64];
 	size_t i;
 
@@ -233,7 +229,6 @@ add_answers(struct support *s)
 		if (strcmp(commands[i], "status") == 0)
 			json_array_extend(nodes, json_object_get(answer_data(
 			    &answer), "nodes"));
-		answer_clear(&answer);
 	}
 	return nodes;
 }

@@ -11,6 +11,7 @@
 #include "core/report.h"
 #include "core/shorten.h"
 #include "core/typed.h"
+#include "lib/allocate.h"
 #include "lib/child_process.h"
 #include "lib/clock.h"
 #include "net/control.h"
@@ -134,19 +135,16 @@ may_wait(struct host_turn *turn, bool is_on)
 static bool
 has_other_failed(struct host_turn *turn, const struct turn_answer *got)
 {
-	char text[ERRMSG_MAX];
-
 	if (turn->answer.exit != EXIT_DONE)
 		return false;
 	if (turn->failed_ticket < 0)
 		turn->failed_ticket = got->failed_ticket;
 	if (turn->failed_ticket == got->failed_ticket)
 		return false;
-	shorten_format(text, sizeof(text),
+	answer_set(&turn->answer, EXIT_REFUSED,
+	    "Find the cause, and then run this command again.",
 	    "the work on %s has failed, so this host gets no turn",
 	    got->failed_node);
-	answer_set(&turn->answer, EXIT_REFUSED,
-	    "Find the cause, and then run this command again.", "%s", text);
 	return true;
 }
 
@@ -185,13 +183,11 @@ look_at_window(struct host_turn *turn)
 {
 	const struct turn_answer got = ask(turn, WISH_NONE);
 	const bool is_open = got.is_open || cli_has(turn->cli, "--now");
-	char text[ERRMSG_MAX];
 
-	shorten_format(text, sizeof(text), "cluster %s gives %s turns now",
-	    got.cluster, is_open ? "its hosts" : "no");
 	if (may_wait(turn, got.is_on) && turn->answer.exit == EXIT_DONE)
 		answer_set(&turn->answer, is_open ? EXIT_DONE : EXIT_DEGRADED,
-		    NULL, "%s", text);
+		    NULL, "cluster %s gives %s turns now", got.cluster,
+		    is_open ? "its hosts" : "no");
 }
 
 static bool
@@ -229,16 +225,15 @@ static void
 run_work(struct host_turn *turn)
 {
 	struct cli *cli = turn->cli;
-	const char **argv = calloc(cli->options.count, sizeof(*argv));
+	const char **argv = allocate(cli->options.count * sizeof(*argv));
 	const struct child_process process = { .argv = argv,
 		.fds = { 0, 1, 2 } };
-	char errmsg[ERRMSG_MAX] = "out of memory";
-	int status = -1;
+	char errmsg[ERRMSG_MAX] = "";
+	int status;
 
-	for (unsigned i = 2; argv != NULL && i < cli->options.count; i++)
+	for (unsigned i = 2; i < cli->options.count; i++)
 		argv[i - 2] = cli_argument(cli, i);
-	if (argv != NULL)
-		status = child_wait(child_spawn(&process, errmsg));
+	status = child_wait(child_spawn(&process, errmsg));
 	free(argv);
 	cli->until_ms = 0;
 	if (host_goes_down() || (status == 0 && cli_has(cli, "--reboot")))

@@ -96,7 +96,7 @@ try_on_nodes(struct cli *cli, json_t *target, const char *what,
 	if (count == 0)
 		return true;
 	if (!cli->json)
-		upgrade_print_obstacles(stderr, data);
+		upgrade_print_findings(stderr, data, "obstacles");
 	json_incref(data);
 	answer_set(answer, EXIT_REFUSED, NULL,
 	    "%s cannot be upgraded because of %zu obstacle%s; nothing was "
@@ -113,7 +113,7 @@ print_rehearsal(struct cli *cli, const char *node, json_t *data)
 	    node);
 	char host[2 * CONF_PATH_MAX], user[256], dir[4 * CONF_PATH_MAX];
 
-	upgrade_print_notes(stdout, data);
+	upgrade_print_findings(stdout, data, "notes");
 	printf(
 	    "A copy of the database runs on PostgreSQL %s on %s, in %s.\n"
 	    "Try it there, as PostgreSQL's operating system user:\n"
@@ -144,7 +144,6 @@ rehearse(struct cli *cli, json_t *target)
 		    json_text(answer_data(&answer), "node"));
 	else
 		return cli_finish(cli, &answer);
-	answer_clear(&answer);
 	json_object_set_new(target, "on", control_text(node));
 	if (try_on_nodes(cli, target, "rehearse", &answer) && !cli->json)
 		print_rehearsal(cli, node, answer_data(&answer));
@@ -171,7 +170,7 @@ cancel(struct cli *cli)
 			    "the copy of the rehearsal on %s was removed",
 			    node);
 	if (json_array_size(json_object_get(data, "obstacles")) > 0) {
-		upgrade_print_obstacles(stderr, data);
+		upgrade_print_findings(stderr, data, "obstacles");
 		answer_set(&answer, EXIT_BEGUN_FAILED, NULL,
 		    "a copy may be left on some nodes");
 	} else
@@ -310,8 +309,7 @@ finish(struct cli *cli)
 {
 	char question[ERRMSG_MAX], done[ERRMSG_MAX];
 	struct answer answer = { 0 };
-	json_t *kept = await_backup(cli, &answer);
-	int status;
+	json_auto_t *kept = await_backup(cli, &answer);
 
 	if (kept == NULL)
 		return cli_finish(cli, &answer);
@@ -327,19 +325,15 @@ finish(struct cli *cli)
 	    json_text(kept, "kept"), json_number_of(kept, "major"));
 	if (confirm_and_send(cli, action("finish"), question, &answer))
 		answer_done(&answer, answer_data(&answer), done);
-	status = cli_finish_settled(cli, json_text(kept, "kept"), &answer);
-	json_decref(kept);
-	return status;
+	return cli_finish_settled(cli, json_text(kept, "kept"), &answer);
 }
 
 static bool
 is_primary(struct cli *cli, const char *node)
 {
-	json_t *status = cli_peek(cli, "status");
-	const bool result = strcmp(json_text(status, "primary"), node) == 0;
+	json_auto_t *status = cli_peek(cli, "status");
 
-	json_decref(status);
-	return result;
+	return strcmp(json_text(status, "primary"), node) == 0;
 }
 
 static void
@@ -372,8 +366,7 @@ roll_back(struct cli *cli)
 {
 	char loss[ERRMSG_MAX], time[POINT_TEXT_MAX];
 	struct answer answer = { 0 };
-	json_t *kept = ask_about_kept(cli, "rollback", &answer);
-	int status;
+	json_auto_t *kept = ask_about_kept(cli, "rollback", &answer);
 
 	if (kept == NULL)
 		return cli_finish(cli, &answer);
@@ -405,9 +398,7 @@ roll_back(struct cli *cli)
 			 "accept_data_loss", true, "wait", cli->wait),
 		     loss, &answer))
 		await_rollback(cli, kept, &answer);
-	status = cli_finish_settled(cli, NULL, &answer);
-	json_decref(kept);
-	return status;
+	return cli_finish_settled(cli, NULL, &answer);
 }
 
 /* ---- the command ---- */
@@ -444,8 +435,7 @@ static int
 cmd_upgrade(struct cli *cli)
 {
 	int64_t at_us = 0;
-	json_t *target;
-	int status;
+	json_auto_t *target = NULL;
 
 	if (find_misuse(cli) != NULL)
 		return cli_fail(cli, EXIT_USAGE_ERROR, NULL, "%s",
@@ -457,10 +447,8 @@ cmd_upgrade(struct cli *cli)
 	target = cli_time_at(cli, &at_us) ? target_args(cli) : NULL;
 	if (target == NULL)
 		return EXIT_USAGE_ERROR;
-	status = cli_has(cli, "--rehearse") ? rehearse(cli, target) :
+	return cli_has(cli, "--rehearse") ? rehearse(cli, target) :
 					      upgrade(cli, target, at_us);
-	json_decref(target);
-	return status;
 }
 
 static const struct option_rule upgrade_options[] = {

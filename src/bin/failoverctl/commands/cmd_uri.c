@@ -19,14 +19,6 @@
 #define GATEWAY_PORT_STANDBYS "5433"
 #define GATEWAY_PORT_UNPOOLED "5434"
 
-static bool
-member_is(const json_t *object, const char *key, const char *word)
-{
-	const char *text = json_text(object, key);
-
-	return strcmp(text, word) == 0;
-}
-
 /*
  * Returns the cluster's "detect" setting in milliseconds, or 0 for an observed
  * cluster, which has no settings.
@@ -34,19 +26,13 @@ member_is(const json_t *object, const char *key, const char *word)
 static int64_t
 ask_detect_ms(struct cli *cli)
 {
-	SCOPED_ANSWER struct answer answer = { 0 };
-	json_t *settings, *setting;
-	const char *value;
+	json_auto_t *data = cli_peek(cli, "config-show");
+	const json_t *row = json_find(json_object_get(data, "settings"), "name",
+	    "detect");
 	int64_t ms = 0;
-	size_t i;
 
-	cli_call(cli, "config-show", NULL, NULL, &answer);
-	settings = json_object_get(answer_data(&answer), "settings");
-	json_array_foreach(settings, i, setting) {
-		value = json_string_value(json_object_get(setting, "value"));
-		if (value != NULL && member_is(setting, "name", "detect"))
-			(void)typed_time(value, 1, &ms);
-	}
+	if (row != NULL)
+		(void)typed_time(json_text(row, "value"), 1, &ms);
 	return ms;
 }
 

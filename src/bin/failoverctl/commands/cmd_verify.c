@@ -40,7 +40,6 @@ read_everywhere(struct cli *cli, const json_t *names, json_t *failures,
 			    (pass < 2 &&
 				(strcmp(node, primary) == 0) != (pass == 0)))
 				continue;
-			answer_clear(answer);
 			if (run_step(cli, node, pass < 2 ? "begin" : "read",
 				pass == 0, answer) != EXIT_DONE)
 				json_object_set(failures, node, answer->object);
@@ -69,7 +68,8 @@ report_results(struct cli *cli, const json_t *names, const json_t *failures,
     bool is_named)
 {
 	struct answer answer = { 0 };
-	json_t *nodes = json_array(), *name;
+	json_auto_t *nodes = json_array();
+	json_t *name;
 	bool has_corrupt = false;
 	int worst = EXIT_DONE;
 	size_t i;
@@ -79,10 +79,8 @@ report_results(struct cli *cli, const json_t *names, const json_t *failures,
 		    failures, &answer);
 
 		if (answer.signal != 0 ||
-		    (is_named && status > EXIT_DEGRADED)) {
-			json_decref(nodes);
+		    (is_named && status > EXIT_DEGRADED))
 			return cli_finish(cli, &answer);
-		}
 		has_corrupt |= status == EXIT_DEGRADED;
 		worst = status > worst ? status : worst;
 		json_array_append_new(nodes,
@@ -100,48 +98,32 @@ report_results(struct cli *cli, const json_t *names, const json_t *failures,
 		worst == EXIT_DONE ? "done" :
 				     "not every node was verified");
 	json_object_set_new(answer.object, "data",
-	    json_pack("{s:o}", "nodes", nodes));
+	    json_pack("{s:O}", "nodes", nodes));
 	return cli_finish(cli, &answer);
-}
-
-static bool
-has_name(const json_t *names, const char *node)
-{
-	const json_t *name;
-	size_t i;
-
-	json_array_foreach(names, i, name)
-		if (strcmp(json_string_value(name), node) == 0)
-			return true;
-	return false;
 }
 
 static int
 verify_nodes(struct cli *cli, const char *node)
 {
-	json_t *names = json_array(), *named = json_array();
-	json_t *failures = json_object();
-	struct answer answer = { 0 };
-	int status;
+	json_auto_t *names = json_array();
+	json_auto_t *named = json_array();
+	json_auto_t *failures = json_object();
+	SCOPED_ANSWER struct answer answer = { 0 };
 	const bool is_listed = cli_find_data_nodes(cli, NULL, names, &answer) ==
 	    0;
 
 	if (node != NULL)
 		(void)cli_find_data_nodes(cli, node, named, &answer);
 	/* No other node reads for a name that the agent is going to refuse. */
-	if ((is_listed || node != NULL) &&
-	    read_everywhere(cli,
-		node == NULL || has_name(names, node) ? names : named, failures,
-		&answer)) {
-		answer_clear(&answer);
-		status = report_results(cli, node != NULL ? named : names,
-		    failures, node != NULL);
-	} else
-		status = cli_finish(cli, &answer);
-	json_decref(named);
-	json_decref(names);
-	json_decref(failures);
-	return status;
+	if ((!is_listed && node == NULL) ||
+	    !read_everywhere(cli,
+		node == NULL || json_contains(names, json_array_get(named, 0)) ?
+		    names :
+		    named,
+		failures, &answer))
+		return cli_finish(cli, &answer);
+	return report_results(cli, node != NULL ? named : names, failures,
+	    node != NULL);
 }
 
 static int

@@ -142,7 +142,8 @@ judge_slot_copies(struct cli *cli, struct answer *answer)
 static void
 look(struct cli *cli, enum wait_goal goal, struct answer *answer)
 {
-	json_t *agent = cli_fetch(cli, "ping", NULL, answer), *status;
+	json_auto_t *agent = cli_fetch(cli, "ping", NULL, answer);
+	json_auto_t *status = NULL;
 	const json_t *forming;
 
 	if (agent == NULL)
@@ -152,7 +153,6 @@ look(struct cli *cli, enum wait_goal goal, struct answer *answer)
 		/* A refusal, such as that of an agent that stops, will pass. */
 		if (answer->exit == EXIT_REFUSED)
 			answer->exit = EXIT_CANNOT_TELL;
-		json_decref(agent);
 		return;
 	}
 	status = json_incref(answer_data(answer));
@@ -169,8 +169,6 @@ look(struct cli *cli, enum wait_goal goal, struct answer *answer)
 		judge_writes(status, answer);
 	if (goal == GOAL_HEALTHY && answer->exit == EXIT_DONE)
 		judge_slot_copies(cli, answer);
-	json_decref(status);
-	json_decref(agent);
 }
 
 /* A file that is missing may be about to be written, but a wrong one stays so. */

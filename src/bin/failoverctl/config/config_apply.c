@@ -10,6 +10,7 @@
 #include "configuration/configuration_file.h"
 #include "core/settings.h"
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/json_text.h"
 #include "net/control.h"
 
@@ -182,16 +183,14 @@ apply_settings(struct config_change *change, json_t *scopes)
 static int
 apply_rules(struct config_change *change, const json_t *file, bool ident)
 {
-	char *text = json_to_bytes(json_object_get(file, RULES_FILE(ident)));
-	int result = 0;
+	SCOPED_FREE char *text = json_to_bytes(json_object_get(file, RULES_FILE(ident)));
 
 	if (text != NULL &&
 	    (config_check_same_rules(change, ident) != 0 ||
 		config_tidy_rules(change, ident, text) != 0 ||
 		config_set_rules(change, ident, text) != 0))
-		result = -1;
-	free(text);
-	return result;
+		return -1;
+	return 0;
 }
 
 int
@@ -211,22 +210,21 @@ int
 config_apply(struct cli *cli)
 {
 	const char *path = cli_argument(cli, 2);
-	char errmsg[ERRMSG_MAX], *text = configuration_file_read(path, errmsg);
+	char errmsg[ERRMSG_MAX];
+	SCOPED_FREE char *text = configuration_file_read(path, errmsg);
 	struct config_change change;
-	json_t *file, *one;
+	json_auto_t *file = NULL;
+	json_t *one;
 	int result;
 	size_t i;
 
 	if (text == NULL)
 		return cli_fail(cli, EXIT_REFUSED, NULL, "%s", errmsg);
 	file = configuration_file_parse(path, text);
-	free(text);
-	if (json_object_size(file) == 0) {
-		json_decref(file);
+	if (json_object_size(file) == 0)
 		return cli_fail(cli, EXIT_REFUSED,
 		    "Start from the output of failoverctl config export.",
 		    "file \"%s\" has no settings and no sections", path);
-	}
 	result = config_open(&change, cli, true);
 	change.from_file = true;
 	json_array_extend(change.notes, json_object_get(file, "notes"));
@@ -237,7 +235,6 @@ config_apply(struct cli *cli)
 	}
 	if (result == 0)
 		result = config_apply_file(&change, file);
-	json_decref(file);
 	return config_finish(&change, result);
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
 #include "lib/text_buffer.h"
@@ -103,19 +104,16 @@ config_read_document(struct config_change *change, const char *node,
     const json_t *id)
 {
 	struct configuration_id parsed;
-	char errmsg[ERRMSG_MAX], *text;
-	json_t *document, *wanted;
+	SCOPED_FREE char *text = NULL;
+	char errmsg[ERRMSG_MAX];
+	json_auto_t *wanted = NULL;
 
 	if (!configuration_id_parse(id, &parsed) || parsed.version == 0)
 		return NULL;
 	wanted = configuration_id_json(&parsed);
 	text = config_read_text(change, node, "config-read",
 	    (struct config_fetch){ .id = wanted });
-	json_decref(wanted);
-	document = text != NULL ? configuration_load(text, &parsed, errmsg) :
-				  NULL;
-	free(text);
-	return document;
+	return text != NULL ? configuration_load(text, &parsed, errmsg) : NULL;
 }
 
 /*
@@ -126,17 +124,15 @@ static int
 ask_some_parameters(struct config_change *change, const char *node,
     json_t *left, json_t *found)
 {
-	json_t *some = json_array(), *value;
+	json_auto_t *some = json_array();
+	json_t *value;
 	const char *name;
-	int result;
 
 	while (json_array_size(some) < NAMES_AT_ONCE &&
 	    json_array_append(some, json_array_get(left, 0)) == 0)
 		json_array_remove(left, 0);
-	result = config_ask(change, node, "config-parameters",
-	    MESSAGE_JSON_OF(config_query, .names = some));
-	json_decref(some);
-	if (result != 0)
+	if (config_ask(change, node, "config-parameters",
+		MESSAGE_JSON_OF(config_query, .names = some)) != 0)
 		return -1;
 	json_object_foreach(answer_data(&change->answer), name, value)
 		if (json_is_null(value))

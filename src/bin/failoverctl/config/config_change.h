@@ -174,7 +174,7 @@ int config_set_parameters(struct config_change *change, const char *scope,
 /* ---- config_rules.c ---- */
 /*
  * Returns the text of a node's pg_hba.conf or pg_ident.conf rules, which the
- * caller must free.
+ * caller must free.  It is never NULL.
  */
 char *config_rules_of(const struct config_change *change, const char *node,
     bool ident);

@@ -11,6 +11,7 @@
 
 #include "config_change.h"
 #include "core/shorten.h"
+#include "lib/allocate.h"
 #include "lib/json_text.h"
 #include "lib/text_buffer.h"
 #include "net/control.h"
@@ -168,7 +169,6 @@ confirm(struct config_change *change)
 	if (!change->confirm || change->cli->yes || is_dry_run(change))
 		return 0;
 	config_print_changes(change, NULL, stderr);
-	answer_clear(&change->answer);
 	return cli_confirm(change->cli,
 	    "These changes will be applied to all nodes. Continue?",
 	    &change->answer);
@@ -272,7 +272,9 @@ note_outcome(struct config_change *change, json_t *one, const char *node,
 static int
 verify_parameters(struct config_change *change, const char *node)
 {
-	json_t *names = json_object(), *found, *one;
+	json_auto_t *names = json_object();
+	json_auto_t *found = NULL;
+	json_t *one;
 	size_t i;
 
 	json_array_foreach(change->changes, i, one)
@@ -280,7 +282,6 @@ verify_parameters(struct config_change *change, const char *node)
 			json_object_set_new(names,
 			    config_difference_read(one).name, json_true());
 	found = config_ask_parameters(change, node, names);
-	json_decref(names);
 	if (found == NULL)
 		return -1;
 	json_array_foreach(change->changes, i, one)
@@ -288,7 +289,6 @@ verify_parameters(struct config_change *change, const char *node)
 			note_outcome(change, one, node,
 			    config_parameter_read(json_object_get(found,
 				config_difference_read(one).name)));
-	json_decref(found);
 	return 0;
 }
 
@@ -299,11 +299,12 @@ verify_parameters(struct config_change *change, const char *node)
 static int
 verify_rules(struct config_change *change, const char *node)
 {
-	json_t *digests = json_object_get(change->holders, node), *facts,
-	       *digest;
+	json_t *digests = json_object_get(change->holders, node);
+	json_auto_t *facts = NULL;
+	json_t *digest;
 	const char *file;
 	int result = 0;
-	char *text;
+	SCOPED_FREE char *text = NULL;
 
 	if (json_object_size(digests) == 0)
 		return 0;
@@ -319,8 +320,6 @@ verify_rules(struct config_change *change, const char *node)
 			    "the node's %s was edited in the meantime", file);
 			change->answer.exit = EXIT_BEGUN_FAILED;
 		}
-	json_decref(facts);
-	free(text);
 	return result;
 }
 

@@ -248,16 +248,14 @@ check_in_session(struct config_change *change,
 	static const char *const names[] = { "default_table_access_method",
 		"default_tablespace", "default_text_search_config",
 		"temp_tablespaces" };
-	json_t *tried, *args;
+	json_auto_t *tried = NULL;
 
 	if (edit->value == NULL || strcmp(edit->value, value_now(edit)) == 0 ||
 	    !text_is_among(edit->name, names, COUNT_OF(names)))
 		return 0;
 	tried = json_pack("{s:s}", edit->name, edit->value);
-	args = MESSAGE_JSON_OF(config_query, .tried = tried);
-	json_decref(tried);
-	if (config_ask(change, change->reference, "config-parameters", args) !=
-	    0)
+	if (config_ask(change, change->reference, "config-parameters",
+		MESSAGE_JSON_OF(config_query, .tried = tried)) != 0)
 		return config_refuse(change, NULL, "%s: %s", change->reference,
 		    answer_text(&change->answer));
 	return 0;

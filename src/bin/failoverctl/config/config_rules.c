@@ -10,6 +10,7 @@
 #include "configuration/configuration_node.h"
 #include "configuration/rule_list.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/conf_text.h"
 #include "lib/json_text.h"
 
@@ -38,7 +39,7 @@ config_rules_of(const struct config_change *change, const char *node,
 					      node, RULES_FILE(ident)),
 		"text"));
 
-	return text != NULL ? text : strdup("");
+	return text != NULL ? text : allocate_text("");
 }
 
 int
@@ -155,8 +156,8 @@ check_characters(struct config_change *change, const char *line,
 int
 config_tidy_rules(struct config_change *change, bool ident, char *text)
 {
-	char *present = config_rules_of(change, change->reference, ident),
-	     *line;
+	SCOPED_FREE char *present = config_rules_of(change, change->reference, ident);
+	char *line;
 	unsigned number = 1;
 	int result = 0;
 
@@ -170,7 +171,7 @@ config_tidy_rules(struct config_change *change, bool ident, char *text)
 	 * If the text starts with the existing rules, leave those unchanged and
 	 * check only the lines after them.
 	 */
-	if (present != NULL && text_starts(text, present))
+	if (text_starts(text, present))
 		for (line = present; *line != '\0'; line++)
 			number += *text++ == '\n';
 	for (line = text; result == 0 && *line != '\0'; number++) {
@@ -182,7 +183,6 @@ config_tidy_rules(struct config_change *change, bool ident, char *text)
 			result = 0;
 		line += rule_list_line(line, 2) - line;
 	}
-	free(present);
 	return result;
 }
 
@@ -282,9 +282,8 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
     const struct hba_rules *next)
 {
 	const bool same = config_check_same_rules(change, ident) == 0;
-	char *first = config_rules_of(change, change->reference, ident),
-	     *present;
-	const bool changes = first != NULL && strcmp(first, list) != 0;
+	SCOPED_FREE char *first = config_rules_of(change, change->reference, ident);
+	const bool changes = strcmp(first, list) != 0;
 	int result = same && changes ?
 	    list_changes(change, ident, first, NULL, next) :
 	    0;
@@ -292,10 +291,9 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
 	json_t *facts;
 
 	json_object_foreach(change->facts, node, facts) {
-		present = config_rules_of(change, node, ident);
-		if (present == NULL || first == NULL)
-			result = config_refuse(change, NULL, "out of memory");
-		else if (result == 0 && !same && strcmp(present, list) != 0)
+		SCOPED_FREE char *present = config_rules_of(change, node, ident);
+
+		if (result == 0 && !same && strcmp(present, list) != 0)
 			result = list_changes(change, ident, present, node,
 			    next);
 		else if (same && changes && strcmp(present, first) != 0 &&
@@ -305,9 +303,7 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
 			    "rules on %s. The node's previous file is saved as "
 			    "%s" CONFIGURATION_PREVIOUS ".",
 			    node, change->reference, RULES_FILE(ident));
-		free(present);
 	}
-	free(first);
 	return result;
 }
 
@@ -385,15 +381,15 @@ config_share_restored(struct cli *cli)
 	struct config_change change;
 	int result = config_open(&change, cli, true);
 	bool shares = false;
-	char *list;
 
 	for (int ident = 0; result == 0 && ident < 2; ident++) {
-		list = config_rules_of(&change, change.reference, ident);
-		if (list != NULL && strlen(list) >= long_bytes) {
+		SCOPED_FREE char *list = config_rules_of(&change,
+		    change.reference, ident);
+
+		if (strlen(list) >= long_bytes) {
 			put_list(&change, ident, list);
 			shares = true;
 		}
-		free(list);
 	}
 	if (shares && config_commit_document(&change) != 0)
 		cli_note(

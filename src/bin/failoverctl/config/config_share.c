@@ -7,6 +7,7 @@
 
 #include "config_change.h"
 #include "configuration/drift.h"
+#include "lib/allocate.h"
 #include "lib/json_text.h"
 #include "net/control.h"
 
@@ -17,9 +18,9 @@
 static json_t *
 settings_of(struct config_change *change, const char *node)
 {
-	char *text = config_read_text(change, node, "config-summary",
+	SCOPED_FREE char *text = config_read_text(change, node, "config-summary",
 	    (struct config_fetch){ 0 });
-	json_t *summary = text != NULL ? json_loads(text, 0, NULL) : NULL;
+	json_auto_t *summary = text != NULL ? json_loads(text, 0, NULL) : NULL;
 	json_t *settings = json_incref(json_object_get(summary, "settings"));
 
 	if (settings == NULL)
@@ -27,8 +28,6 @@ settings_of(struct config_change *change, const char *node)
 		    "%s: %s", node,
 		    text == NULL ? answer_text(&change->answer) :
 				   "PostgreSQL's configuration has an error");
-	json_decref(summary);
-	free(text);
 	return settings;
 }
 
@@ -36,7 +35,8 @@ static int
 find_differences(struct config_change *change, const char *source,
     json_t *differences)
 {
-	json_t *model = settings_of(change, source), *other, *facts;
+	json_auto_t *model = settings_of(change, source);
+	json_t *other, *facts;
 	int result = model != NULL ? 0 : -1;
 	const char *node;
 
@@ -48,7 +48,6 @@ find_differences(struct config_change *change, const char *source,
 		drift_compare_settings(model, other, differences);
 		json_decref(other);
 	}
-	json_decref(model);
 	return result;
 }
 
@@ -97,16 +96,11 @@ share_settings(struct config_change *change, const char *source)
 static int
 share_rules(struct config_change *change, const char *source, bool ident)
 {
-	char *text;
-	int result;
+	SCOPED_FREE char *text = config_rules_of(change, source, ident);
 
 	if (config_check_same_rules(change, ident) == 0)
 		return 0;
-	text = config_rules_of(change, source, ident);
-	result = text != NULL ? config_set_rules(change, ident, text) :
-				config_refuse(change, NULL, "out of memory");
-	free(text);
-	return result;
+	return config_set_rules(change, ident, text);
 }
 
 int

@@ -175,7 +175,9 @@ int
 config_show(struct cli *cli, bool changed_only)
 {
 	char name[CONFIGURATION_NAME_MAX + 1];
-	json_t *names, *rows, *data;
+	json_auto_t *names = NULL;
+	json_auto_t *rows = NULL;
+	json_t *data;
 	SCOPED_ANSWER struct answer answer = { 0 };
 	unsigned i;
 
@@ -194,8 +196,6 @@ config_show(struct cli *cli, bool changed_only)
 		add_committed(cli, data, rows);
 	else if (json_object_size(names) > 0)
 		add_named(cli, names, rows, &answer);
-	json_decref(names);
-	json_decref(rows);
 	if (answer.exit != EXIT_DONE || cli->json)
 		return cli_finish(cli, &answer);
 	print_all(cli, data);

@@ -19,7 +19,7 @@ check_on_node(struct config_change *change, const char *node, const char *name,
 {
 	const bool is_switch = strcmp(name, "ssl") == 0;
 	struct replication_tls tls;
-	char problem[ERRMSG_MAX];
+	const char *problem;
 
 	if (config_ask(change, node, "tls-check",
 		json_pack("{s:s}", "certificate",
@@ -27,8 +27,7 @@ check_on_node(struct config_change *change, const char *node, const char *name,
 		return -1;
 	tls = replication_tls_from_json(
 	    json_object_get(answer_data(&change->answer), "cluster"));
-	snprintf(problem, sizeof(problem), "%s",
-	    json_text(answer_data(&change->answer), "problem"));
+	problem = json_text(answer_data(&change->answer), "problem");
 	if (tls.mode == SSLMODE_PREFER)
 		return 0;
 	if (is_switch || value == NULL)

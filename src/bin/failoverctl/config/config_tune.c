@@ -83,16 +83,15 @@ config_tune(struct cli *cli)
 {
 	const bool applies = !cli_has(cli, "--dry-run") &&
 	    (cli->yes || (cli_is_asking(cli) && isatty(STDOUT_FILENO)));
-	json_t *nodes = json_object(), *file, *values, *one;
+	json_auto_t *nodes = json_object();
+	json_auto_t *file = NULL;
+	json_t *values, *one;
 	struct config_change change;
-	int status;
 	size_t i;
 
 	if (config_open(&change, cli, false) != 0 ||
-	    measure_nodes(&change, nodes) != 0) {
-		json_decref(nodes);
+	    measure_nodes(&change, nodes) != 0)
 		return config_finish(&change, -1);
-	}
 	change.proposals = tuning_propose(nodes);
 	change.confirm = true;
 	change.answer.exit = EXIT_DONE;
@@ -105,10 +104,7 @@ config_tune(struct cli *cli)
 			json_object_set(values, json_text(one, "name"),
 			    json_object_get(one, "value"));
 	}
-	status = applies ?
+	return applies ?
 	    config_finish(&change, config_apply_file(&change, file)) :
 	    only_propose(&change, json_object_size(values) > 0);
-	json_decref(file);
-	json_decref(nodes);
-	return status;
 }

@@ -52,9 +52,7 @@ table_jobs(FILE *out, const json_t *data, const struct table_style *style)
 			fputs("No jobs.\n", out);
 		return;
 	}
-	if (grid_init(&grid, job_columns, columns, json_array_size(jobs),
-	    style) == -1)
-		return;
+	grid_init(&grid, job_columns, columns, json_array_size(jobs), style);
 	json_array_foreach(jobs, i, job)
 		for (k = 0; k < columns; k++)
 			table_value(job, keys[k], "-", grid.cell[i][k].text,
@@ -95,9 +93,9 @@ print_values(FILE *out, const json_t *settings,
 
 	json_array_foreach(settings, i, setting)
 		rows += !is_line(setting);
-	if (rows == 0 || grid_init(&grid, setting_columns, columns, rows,
-	    style) == -1)
+	if (rows == 0)
 		return;
+	grid_init(&grid, setting_columns, columns, rows, style);
 	json_array_foreach(settings, i, setting) {
 		for (k = 0; k < columns && !is_line(setting); k++)
 			table_value(setting, keys[k], "-",
@@ -138,7 +136,7 @@ table_event(FILE *out, const json_t *event, const struct table_style *style)
 	const char *text = table_text(event, "text");
 	char stamp[64];
 
-	table_stamp(event, stamp, sizeof(stamp));
+	table_stamp(event, "time", stamp, sizeof(stamp));
 	table_say(out, style, TONE_NONE, text_columns(stamp) + 1, "%s %s",
 	    stamp,
 	    text != NULL ? text : "?");
@@ -152,7 +150,7 @@ table_decision(FILE *out, const json_t *last, const struct table_style *style)
 
 	if (what == NULL)
 		return;
-	table_stamp(last, stamp, sizeof(stamp));
+	table_stamp(last, "time", stamp, sizeof(stamp));
 	fputc('\n', out);
 	table_say(out, style, TONE_NONE, 4, "Last decision%s%s: %s",
 	    stamp[0] != '?' ? ", " : "", stamp[0] != '?' ? stamp : "", what);

@@ -7,6 +7,7 @@
 #include "../text.h"
 #include "../when.h"
 #include "core/backup_outcome.h"
+#include "core/texts.h"
 #include "table_internal.h"
 
 /* Returns a caveat if restoring the archived period may not work, or NULL. */
@@ -181,10 +182,10 @@ table_backups(FILE *out, const json_t *repository,
 	print_windows(out, repository, style);
 	print_test(out, repository, style);
 	print_warnings(out, repository, style);
-	if (json_array_size(backups) == 0 ||
-	    grid_init(&grid, columns, sizeof(columns) / sizeof(columns[0]),
-		json_array_size(backups), style) != 0)
+	if (json_array_size(backups) == 0)
 		return;
+	grid_init(&grid, columns, COUNT_OF(columns), json_array_size(backups),
+	    style);
 	json_array_foreach(backups, i, backup)
 		fill_row(grid.cell[i], backup);
 	grid_print(out, &grid);

@@ -8,6 +8,7 @@
 #include "table_internal.h"
 
 #include "../text.h"
+#include "lib/clock.h"
 #include "lib/json_text.h"
 
 #define COLUMNS_MAX 144
@@ -72,14 +73,8 @@ draw(FILE *out, const json_t *values, size_t step, int64_t top, bool utf8)
 static const char *
 minute_text(const json_t *all, size_t number, char text[64])
 {
-	int64_t from = json_number_of(all, "from");
-	json_t *when = json_pack("{s:f}", "time",
-	    (double)from + 60.0 * (double)number);
-
-	table_stamp(when, text, 64);
-	json_decref(when);
-	text[sizeof("2026-03-01 02:30") - 1] = '\0';
-	return text;
+	return clock_local_text(text, 64, "%Y-%m-%d %H:%M",
+	    json_number_of(all, "from") + 60 * (int64_t)number);
 }
 
 void

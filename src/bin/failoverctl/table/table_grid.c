@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "../text.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 
 static const char *
@@ -66,13 +67,13 @@ table_number(const json_t *object, const char *key, int64_t *out)
 }
 
 void
-table_stamp(const json_t *object, char *out, size_t size)
+table_stamp(const json_t *object, const char *key, char *out, size_t size)
 {
-	const json_t *when = json_object_get(object, "time");
+	const json_t *when = json_object_get(object, key);
 	int64_t value;
 
 	if (!json_is_number(when)) {
-		table_value(object, "time", "?", out, size);
+		table_value(object, key, "?", out, size);
 		return;
 	}
 	value = (int64_t)json_number_value(when);
@@ -99,7 +100,7 @@ table_say(FILE *out, const struct table_style *style, enum tone tone,
 	fputs(tone_end(style, tone), out);
 }
 
-int
+void
 grid_init(struct grid *grid, const struct column *columns, size_t count,
     size_t rows, const struct table_style *style)
 {
@@ -108,8 +109,7 @@ grid_init(struct grid *grid, const struct column *columns, size_t count,
 	grid->columns = count;
 	grid->rows = rows;
 	memcpy(grid->column, columns, count * sizeof(*columns));
-	grid->cell = calloc(rows > 0 ? rows : 1, sizeof(*grid->cell));
-	return grid->cell == NULL ? -1 : 0;
+	grid->cell = allocate((rows > 0 ? rows : 1) * sizeof(*grid->cell));
 }
 
 static size_t

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "../text.h"
+#include "core/texts.h"
 #include "lib/json_text.h"
 
 /* The names are cut first. */
@@ -44,9 +45,7 @@ fill_ms(struct cell *cell, const json_t *object, const char *key, bool applies)
 static bool
 is_founding(const json_t *item)
 {
-	const char *cause = table_text(item, "cause");
-
-	return cause != NULL && strcmp(cause, "founded") == 0;
+	return strcmp(json_text(item, "cause"), "founded") == 0;
 }
 
 static const char *const keys[] = { "detect_ms", "seal_ms", "promote_ms",
@@ -73,7 +72,7 @@ fill_history(struct cell row[GRID_COLUMNS], const json_t *item)
 	bool opened = json_flag(item, "opened");
 	size_t i;
 
-	table_stamp(item, stamp, sizeof(stamp));
+	table_stamp(item, "time", stamp, sizeof(stamp));
 	/* To the minute: the seconds are with the epoch. */
 	snprintf(row[0].text, CELL_MAX, "%.16s", stamp);
 	table_value(item, "from", "-", from, sizeof(from));
@@ -118,16 +117,13 @@ void
 table_history(FILE *out, const json_t *history,
     const struct table_style *style)
 {
-	const size_t columns = sizeof(history_columns) /
-	    sizeof(*history_columns);
 	struct grid grid;
 	const json_t *item;
 	char epoch[TEXT_NUMBER_MAX], text[TEXT_MAX_LEN + 1];
 	size_t i;
 
-	if (grid_init(&grid, history_columns, columns,
-	    json_array_size(history), style) == -1)
-		return;
+	grid_init(&grid, history_columns, COUNT_OF(history_columns),
+	    json_array_size(history), style);
 	json_array_foreach(history, i, item)
 		fill_history(grid.cell[i], item);
 	grid_print(out, &grid);
@@ -161,9 +157,8 @@ print_phases(FILE *out, const json_t *item)
 		    "nodes were streaming" },
 	};
 	const json_t *phases = json_object_get(item, "phases");
-	const char *cause = table_text(item, "cause");
 	char number[TEXT_NUMBER_MAX];
-	bool ordered = cause != NULL && strcmp(cause, "switchover") == 0;
+	bool ordered = strcmp(json_text(item, "cause"), "switchover") == 0;
 	size_t i;
 
 	for (i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
@@ -202,7 +197,7 @@ table_epoch(FILE *out, const json_t *item, const struct table_style *style)
 	table_value(item, "from", "no node", from, sizeof(from));
 	table_value(item, "to", "no node", to, sizeof(to));
 	table_value(item, "why", "?", why, sizeof(why));
-	table_stamp(item, stamp, sizeof(stamp));
+	table_stamp(item, "time", stamp, sizeof(stamp));
 	table_say(out, style, TONE_BOLD, 2, "Epoch %s: from %s to %s, %s",
 	    epoch,
 	    from, to, stamp);

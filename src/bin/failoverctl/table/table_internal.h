@@ -38,8 +38,8 @@ struct grid {
 	struct cell (*cell)[GRID_COLUMNS];
 };
 
-/* Empty cells, to be filled by the caller; -1: out of memory. */
-int	grid_init(struct grid *grid, const struct column *columns,
+/* Empty cells, to be filled by the caller. */
+void	grid_init(struct grid *grid, const struct column *columns,
 	    size_t count, size_t rows, const struct table_style *style);
 
 /* With its titles, as narrow as the style asks; frees the cells. */
@@ -55,8 +55,9 @@ void	table_value(const json_t *object, const char *key,
 /* A number of a key; false if it is not known. */
 bool	table_number(const json_t *object, const char *key, int64_t *out);
 
-/* The key "time" as local time; "?" when there is none. */
-void	table_stamp(const json_t *object, char *out, size_t size);
+/* The value of a key as local time; "?" when there is none. */
+void	table_stamp(const json_t *object, const char *key, char *out,
+	    size_t size);
 
 /* A line of prose, wrapped, in one tone. */
 void	table_say(FILE *out, const struct table_style *style,

@@ -57,11 +57,10 @@ table_observed(FILE *out, const json_t *outages,
 		fputs("No outage or failover has been observed yet.\n", out);
 		return;
 	}
-	if (grid_init(&grid, columns, sizeof(columns) / sizeof(*columns),
-		json_array_size(outages), style) == -1)
-		return;
+	grid_init(&grid, columns, sizeof(columns) / sizeof(*columns),
+	    json_array_size(outages), style);
 	json_array_foreach(outages, i, item) {
-		table_stamp(item, stamp, sizeof(stamp));
+		table_stamp(item, "time", stamp, sizeof(stamp));
 		table_value(item, "from", "?", from, sizeof(from));
 		table_value(item, "to", "-", to, sizeof(to));
 		snprintf(grid.cell[i][0].text, CELL_MAX, "%.16s", stamp);

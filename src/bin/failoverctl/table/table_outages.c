@@ -84,7 +84,7 @@ print_outage(FILE *out, const json_t *outage, const struct table_style *style)
 	const char *note = "";
 	int64_t least = 0;
 
-	table_stamp(outage, stamp, sizeof(stamp));
+	table_stamp(outage, "time", stamp, sizeof(stamp));
 	table_value(outage, "why", "?", why, sizeof(why));
 	table_value(outage, "from", "?", from, sizeof(from));
 	(void)table_number(outage, "least_ms", &least);
@@ -102,13 +102,10 @@ print_availability(FILE *out, const json_t *availability,
 	const json_t *longest = json_object_get(availability, "longest");
 	const double percent = json_number_value(json_object_get(availability,
 	    "percent"));
-	json_t *start = json_pack("{s:O}", "time",
-	    json_object_get(availability, "since"));
 	char since[64], began[64], total[TEXT_NUMBER_MAX], length[LENGTH_MAX];
 	int64_t count = 0, ms = 0;
 
-	table_stamp(start, since, sizeof(since));
-	json_decref(start);
+	table_stamp(availability, "since", since, sizeof(since));
 	(void)table_number(availability, "outages", &count);
 	(void)table_number(availability, "outage_ms", &ms);
 	if (count == 0) {
@@ -122,7 +119,7 @@ print_availability(FILE *out, const json_t *availability,
 	    "all.",
 	    since, (double)(int64_t)(percent * 10000) / 10000, (long long)count,
 	    count == 1 ? "" : "s", length_text(ms, total));
-	table_stamp(longest, began, sizeof(began));
+	table_stamp(longest, "time", began, sizeof(began));
 	table_say(out, style, TONE_NONE, 2,
 	    "The longest outage began on %s and lasted %s.", began,
 	    bounds_text(longest, length));

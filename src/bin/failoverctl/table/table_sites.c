@@ -108,9 +108,9 @@ table_sites(FILE *out, const json_t *sites, const struct table_style *style)
 
 	for (size_t i = 0; i < json_array_size(sites); i++)
 		rows += fill_site(NULL, json_array_get(sites, i), width);
-	if (rows == 0 ||
-	    grid_init(&grid, columns, COLUMN_COUNT, rows, style) != 0)
+	if (rows == 0)
 		return;
+	grid_init(&grid, columns, COLUMN_COUNT, rows, style);
 	rows = 0;
 	for (size_t i = 0; i < json_array_size(sites); i++)
 		rows += fill_site(grid.cell + rows, json_array_get(sites, i),

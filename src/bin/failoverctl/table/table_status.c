@@ -15,8 +15,10 @@
 #include "../when.h"
 #include "core/pending.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
+#include "lib/path.h"
 #include "lib/version.h"
 
 enum {
@@ -136,7 +138,7 @@ fill_node(struct cell row[GRID_COLUMNS], const json_t *node, bool with_port)
 		{ COL_LSN, "lsn" },
 		{ COL_SYNC, "sync" },
 	};
-	const char *role = table_text(node, "role");
+	const char *role = json_text(node, "role");
 	size_t i;
 
 	for (i = 0; i < sizeof(plain) / sizeof(*plain); i++)
@@ -149,13 +151,12 @@ fill_node(struct cell row[GRID_COLUMNS], const json_t *node, bool with_port)
 	row[COL_STATE].tone = state_tone(row[COL_STATE].text);
 	if (json_flag(node, "observed"))
 		snprintf(row[COL_SYNC].text, CELL_MAX, "-");
-	if (role != NULL && strcmp(role, "primary") == 0) {
+	if (strcmp(role, "primary") == 0) {
 		row[COL_ROLE].tone = TONE_BOLD;
 		snprintf(row[COL_LAG].text, CELL_MAX, "-");
 		if (table_text(node, "sync") == NULL)
 			snprintf(row[COL_SYNC].text, CELL_MAX, "-");
-	} else if (role != NULL &&
-	    (strcmp(role, "witness") == 0 || strcmp(role, "kept") == 0)) {
+	} else if (strcmp(role, "witness") == 0 || strcmp(role, "kept") == 0) {
 		for (i = COL_TL; i <= COL_SYNC; i++)
 			snprintf(row[i].text, CELL_MAX, "-");
 	}
@@ -167,13 +168,10 @@ cascade_of(const json_t *nodes, const json_t *node)
 {
 	const json_t *upstream = json_find(nodes, "name",
 	    json_text(node, "upstream"));
-	const char *role = upstream != NULL ? table_text(upstream, "role") :
-					      NULL;
 
-	return role != NULL && upstream != node &&
-		strcmp(role, "standby") == 0 ?
-	    upstream :
-	    NULL;
+	return upstream != node &&
+	    strcmp(json_text(upstream, "role"), "standby") == 0 ?
+	    upstream : NULL;
 }
 
 /*
@@ -225,11 +223,9 @@ indent_name(struct cell *cell, size_t depth)
 static void
 fill_nodes(struct grid *grid, const json_t *nodes, bool with_port)
 {
-	const json_t **sorted = calloc(grid->rows, sizeof(const json_t *));
+	const json_t **sorted = allocate(grid->rows * sizeof(const json_t *));
 	size_t i, count, depth;
 
-	if (sorted == NULL)
-		return;
 	count = sort_nodes(nodes, NULL, sorted, 0);
 	for (i = 0; i < count; i++) {
 		fill_node(grid->cell[i], sorted[i], with_port);
@@ -251,10 +247,10 @@ print_nodes(FILE *out, const json_t *nodes, const struct table_style *style)
 
 	json_array_foreach(nodes, i, node)
 		with_site = with_site || table_text(node, "site") != NULL;
-	if (json_array_size(nodes) == 0 ||
-	    grid_init(&grid, status_columns, COL_SITE + with_site,
-		json_array_size(nodes), style) == -1)
+	if (json_array_size(nodes) == 0)
 		return;
+	grid_init(&grid, status_columns, COL_SITE + with_site,
+	    json_array_size(nodes), style);
 	json_array_foreach(nodes, i, node)
 		if (table_number(node, "port", &port) && port != 0 &&
 		    port != 5432)
@@ -276,7 +272,7 @@ print_headline(FILE *out, const json_t *data, const struct table_style *style)
 		{ "no-primary", "NO PRIMARY", TONE_ALARM },
 		{ "unknown", "health unknown", TONE_ALARM },
 	};
-	const char *health = table_text(data, "health");
+	const char *health = json_text(data, "health");
 	const json_t *observed = json_object_get(data, "observed");
 	char cluster[NAME_MAX_LEN + 1], primary[NAME_MAX_LEN + 1];
 	char coordinator[NAME_MAX_LEN + 1], epoch[TEXT_NUMBER_MAX];
@@ -285,12 +281,12 @@ print_headline(FILE *out, const json_t *data, const struct table_style *style)
 	bool no_writes;
 
 	for (i = 0; i < last; i++)
-		if (health != NULL && strcmp(health, words[i].health) == 0)
+		if (strcmp(health, words[i].health) == 0)
 			break;
 	table_value(data, "cluster", "?", cluster, sizeof(cluster));
 	table_value(data, "primary",
-	    health != NULL && strcmp(health, "no-primary") == 0 ? "none" : "?",
-	    primary, sizeof(primary));
+	    strcmp(health, "no-primary") == 0 ?
+	    "none" : "?", primary, sizeof(primary));
 	table_value(data, "coordinator", "?", coordinator, sizeof(coordinator));
 	table_value(data, "epoch", "?", epoch, sizeof(epoch));
 	table_value(data, "durability", "?", durability, sizeof(durability));
@@ -317,14 +313,6 @@ print_headline(FILE *out, const json_t *data, const struct table_style *style)
 	    coordinator, epoch, durability);
 }
 
-/* True, or the time until which it is so. */
-static bool
-is_said(const json_t *value)
-{
-	return json_is_true(value) || json_is_string(value) ||
-	    (json_is_integer(value) && json_integer_value(value) != 0);
-}
-
 static void
 print_pause(FILE *out, const json_t *data, const struct table_style *style)
 {
@@ -345,14 +333,12 @@ static void
 print_maintenance(FILE *out, const json_t *data,
     const struct table_style *style)
 {
-	json_t *nodes = json_object_get(data, "maintenance"), *until, *when;
+	json_t *nodes = json_object_get(data, "maintenance"), *until;
 	char stamp[40], name[NAME_MAX_LEN + 1];
 	const char *key;
 
 	json_object_foreach(nodes, key, until) {
-		when = json_pack("{s:O}", "time", until);
-		table_stamp(when, stamp, sizeof(stamp));
-		json_decref(when);
+		table_stamp(nodes, key, stamp, sizeof(stamp));
 		snprintf(name, sizeof(name), "%s", key);
 		text_clean(name);
 		table_say(out, style, TONE_CARE, 2,
@@ -366,7 +352,7 @@ print_maintenance(FILE *out, const json_t *data,
 static void
 print_window(FILE *out, const json_t *window, const struct table_style *style)
 {
-	const json_t *steps = json_object_get(window, "steps"), *step;
+	json_t *steps = json_object_get(window, "steps");
 	const bool is_open = json_flag(window, "open");
 	const char *stopped = table_text(window, "stopped");
 	const char *held = table_text(window, "held");
@@ -374,11 +360,8 @@ print_window(FILE *out, const json_t *window, const struct table_style *style)
 	char opens[40], closes[40];
 	char when[ERRMSG_MAX] = "", plan[ERRMSG_MAX] = "";
 	int64_t opens_s, closes_s;
-	size_t i;
 
-	json_array_foreach(steps, i, step)
-		text_join(plan, sizeof(plan), "; ", "%s",
-		    json_string_value(step));
+	json_join(steps, "; ", plan, sizeof(plan));
 	if (table_number(window, "opens", &opens_s) &&
 	    table_number(window, "closes", &closes_s))
 		text_append(when, sizeof(when), "%s until %s",
@@ -424,8 +407,8 @@ names_by_vote(const json_t *data, bool votes)
 void
 table_voters(FILE *out, const json_t *data, const struct table_style *style)
 {
-	json_t *voters = names_by_vote(data, true);
-	json_t *others = names_by_vote(data, false);
+	json_auto_t *voters = names_by_vote(data, true);
+	json_auto_t *others = names_by_vote(data, false);
 	const size_t count = json_array_size(voters);
 	char with[TABLE_LINE_MAX], without[TABLE_LINE_MAX];
 
@@ -445,8 +428,6 @@ table_voters(FILE *out, const json_t *data, const struct table_style *style)
 			count % 2 == 1 && json_array_size(others) == 1 ?
 			", because the number of voters is kept odd" :
 			"");
-	json_decref(voters);
-	json_decref(others);
 }
 
 /* Stale, quorum, pause, maintenance: only what is out of the ordinary. */
@@ -480,7 +461,7 @@ print_condition(FILE *out, const json_t *data, const char *text,
 	/* In a cluster of two, a warning names the only voter. */
 	if (members > 2 && (size_t)voters < members)
 		table_voters(out, data, style);
-	if (is_said(json_object_get(data, "paused")))
+	if (json_flag(data, "paused"))
 		print_pause(out, data, style);
 	print_maintenance(out, data, style);
 	print_window(out, json_object_get(data, "window"), style);
@@ -491,16 +472,12 @@ static bool
 is_warned(const json_t *data, const char *name, const char *message)
 {
 	const json_t *warnings = json_object_get(data, "warnings"), *warning;
-	size_t len = strlen(name), i;
-	const char *text;
+	size_t i;
 
-	json_array_foreach(warnings, i, warning) {
-		text = table_text(warning, "text");
-		if (text != NULL && strncmp(text, name, len) == 0 &&
-		    strncmp(text + len, ": ", 2) == 0 &&
-		    strncmp(text + len + 2, message, strlen(message)) == 0)
+	json_array_foreach(warnings, i, warning)
+		if (text_starts(json_text(warning, "text"),
+		    PATH_FORMAT("%s: %s", name, message)))
 			return true;
-	}
 	return false;
 }
 
@@ -621,8 +598,7 @@ put_agent(const json_t *node, const json_t *nodes, char *line, size_t size)
 	json_array_foreach(nodes, i, other)
 		if (strverscmp(json_text(other, "agent_version"), newest) > 0)
 			newest = json_text(other, "agent_version");
-	text_append(line, size, "%s agent %s%s%.31s%s",
-	    line[strlen(line) - 1] == ':' ? "" : ",",
+	text_join(line, size, ", ", "agent %s%s%.31s%s",
 	    version_format(own, json_text(node, "agent_commit"), text),
 	    newest != own ? " (older than " : "", newest != own ? newest : "",
 	    newest != own ? ")" : "");
@@ -663,36 +639,32 @@ print_details(FILE *out, const json_t *nodes, const struct table_style *style)
 	if (json_array_size(nodes) > 0)
 		fputc('\n', out);
 	json_array_foreach(nodes, i, node) {
-		table_value(node, "name", "?", value, sizeof(value));
-		snprintf(line, sizeof(line), "%s:", value);
+		line[0] = '\0';
 		for (k = 0; k < sizeof(keys) / sizeof(*keys); k++) {
 			table_value(node, keys[k][0], "", value, sizeof(value));
 			if (value[0] != '\0')
-				text_append(line, sizeof(line), "%s %s %s",
-				    line[strlen(line) - 1] == ':' ? "" : ",",
+				text_join(line, sizeof(line), ", ", "%s %s",
 				    keys[k][1], value);
 		}
 		put_agent(node, nodes, line, sizeof(line));
 		if (table_number(node, "server_version", &version))
-			text_append(line, sizeof(line),
-			    "%s PostgreSQL %" PRId64 ".%" PRId64,
-			    line[strlen(line) - 1] == ':' ? "" : ",",
+			text_join(line, sizeof(line), ", ",
+			    "PostgreSQL %" PRId64 ".%" PRId64,
 			    version / 10000, version % 10000);
 		join_tags(json_object_get(node, "tags"), value, sizeof(value));
 		if (value[0] != '\0')
-			text_append(line, sizeof(line), "%s tags %s",
-			    line[strlen(line) - 1] == ':' ? "" : ",", value);
+			text_join(line, sizeof(line), ", ", "tags %s", value);
 		put_lag(json_object_get(node, "lag"), line, sizeof(line));
 		guard = json_object_get(node, "guard");
 		json_join(json_object_get(guard, "has"), ", ", value,
 		    sizeof(value));
 		if (json_is_object(guard))
-			text_append(line, sizeof(line), "%s guard with %s",
-			    line[strlen(line) - 1] == ':' ? "" : ",",
+			text_join(line, sizeof(line), ", ", "guard with %s",
 			    value[0] != '\0' ?
 				value :
 				"none of the requested protections");
-		table_say(out, style, TONE_NONE, 4, "%s", line);
+		table_say(out, style, TONE_NONE, 4, "%s: %s",
+		    json_text_or(node, "name", "?"), line);
 		print_proofs(out, node, style);
 	}
 }
