@@ -64,6 +64,12 @@ void	table_say(FILE *out, const struct table_style *style,
 	    enum tone tone, size_t indent, const char *format, ...)
 	    __attribute__((format(printf, 5, 6)));
 
+/* These print the table of the nodes of a status, and a line for each. */
+void	table_nodes(FILE *out, const json_t *nodes,
+	    const struct table_style *style);
+void	table_details(FILE *out, const json_t *nodes,
+	    const struct table_style *style);
+
 /* Prints the table "If it is lost", unless the status has no sites. */
 void	table_sites(FILE *out, const json_t *sites,
 	    const struct table_style *style);
