@@ -18,7 +18,7 @@
 
 struct backups;
 
-/* Returns NULL if out of memory.  The arguments must outlive the result. */
+/* The arguments must outlive the result. */
 struct backups *backups_new(struct server *server,
     const struct node_asker *asker, const char *program);
 void backups_turn(struct backups *backups);
@@ -40,8 +40,8 @@ json_t *backups_restorable(struct backups *backups);
 /* ---- running failover-backup ---- */
 
 /*
- * progress is called for each line of progress, and done once at the end.  The
- * reply is valid only during the call.
+ * progress, unless NULL, is called for each line of progress, and done once at the
+ * end.  The reply is valid only during the call.
  */
 struct backup_process_callbacks {
 	void (*progress)(void *arg, const char *text);

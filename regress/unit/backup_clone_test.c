@@ -286,7 +286,8 @@ may_fork_earlier(const char *primary, const char *remark, bool has_opened)
 		json_array_remove(json_object_get(machines->run.cluster,
 				      "ledger"),
 		    1);
-		json_object_del(machines->run.cluster, "newest_timeline");
+		json_object_set_new(machines->run.cluster, "newest_timeline",
+		    json_integer(1));
 	}
 	return push_files(machines);
 }

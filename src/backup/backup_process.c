@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/allocate.h"
 #include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
@@ -45,10 +46,10 @@ on_line(void *arg, const char *line, bool is_error)
 
 	if (is_error)
 		log_warning("backup", "%s", line);
-	else if (line[0] == BACKUP_PROGRESS_MARK)
-		process->callbacks->progress(process->arg, line + 1);
-	else
+	else if (line[0] != BACKUP_PROGRESS_MARK)
 		text_add(&process->out, "%s", line);
+	else if (process->callbacks->progress != NULL)
+		process->callbacks->progress(process->arg, line + 1);
 }
 
 static void
@@ -74,7 +75,7 @@ backup_process_start(struct backups *backups,
     const struct backup_request *request,
     const struct backup_process_callbacks *callbacks, void *arg, char *errmsg)
 {
-	struct backup_process *process = calloc(1, sizeof(*process));
+	struct backup_process *process = allocate(sizeof(*process));
 	const char *argv[3] = { NULL };
 	const struct child_spec spec = { .argv = argv,
 		.env = (const char *const *)environ,
@@ -82,25 +83,19 @@ backup_process_start(struct backups *backups,
 		.line = on_line,
 		.done = on_done,
 		.arg = process };
-	char *line = json_line(backup_request_json(request));
+	SCOPED_FREE char *line = json_line(backup_request_json(request));
 
 	fail(errmsg, "out of memory");
-	if (process != NULL && line != NULL) {
-		*process = (struct backup_process){
-			.backups = backups, .callbacks = callbacks, .arg = arg
-		};
-		if (backups_prepare(backups, argv, errmsg) == 0)
-			process->child = child_start(backups->local->loop,
-			    &spec, errmsg);
-	}
-	if (process != NULL &&
-	    (process->child == NULL ||
-		child_write(process->child, line) != 0)) {
-		backup_process_kill(process);
-		process = NULL;
-	}
-	free(line);
-	return process;
+	*process = (struct backup_process){ .backups = backups,
+		.callbacks = callbacks,
+		.arg = arg };
+	if (line != NULL && backups_prepare(backups, argv, errmsg) == 0)
+		process->child = child_start(backups->local->loop, &spec,
+		    errmsg);
+	if (process->child != NULL && child_write(process->child, line) == 0)
+		return process;
+	backup_process_kill(process);
+	return NULL;
 }
 
 /* ---- connections from other nodes ---- */
@@ -118,7 +113,7 @@ on_served(void *arg, const struct child_result *ended)
 static const char *
 start_serving(struct backups *backups, int fd)
 {
-	struct backup_process *process = calloc(1, sizeof(*process));
+	struct backup_process *process = allocate(sizeof(*process));
 	const char *argv[4] = { NULL, NULL, "answer", NULL };
 	const struct child_spec spec = { .argv = argv,
 		.env = (const char *const *)environ,
@@ -128,8 +123,6 @@ start_serving(struct backups *backups, int fd)
 		.arg = process };
 	char errmsg[ERRMSG_MAX];
 
-	if (process == NULL)
-		return "out of memory";
 	process->backups = backups;
 	if (backups_prepare(backups, argv, errmsg) == 0)
 		process->child = child_start(backups->local->loop, &spec,

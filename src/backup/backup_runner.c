@@ -16,7 +16,7 @@ static void
 send_report(struct backup_runner *runner)
 {
 	runner->sent_at = runner->backups->local->now;
-	backups_send_report(runner->backups, runner->report);
+	backups_send_report(runner->backups, json_incref(runner->report));
 }
 
 /*
@@ -27,17 +27,15 @@ static void
 progress(void *arg, const char *text)
 {
 	struct backup_runner *runner = arg;
-	json_t *report;
 
 	log_info("backup", "%s", text);
-	if (runner != &runner->backups->restore)
-		return;
-	report = backup_report_json(&(struct backup_report){
-	    .restore_change = RESTORE_PROGRESS,
-	    .timeline = { true, (json_int_t)strtoul(runner->key, NULL, 10) },
-	    .text = text });
-	backups_send_report(runner->backups, report);
-	json_decref(report);
+	if (runner == &runner->backups->restore)
+		backups_send_report(runner->backups,
+		    MESSAGE_JSON_OF(backup_report,
+			.restore_change = RESTORE_PROGRESS,
+			.timeline = { true,
+			    (json_int_t)strtoul(runner->key, NULL, 10) },
+			.text = text));
 }
 
 static void

@@ -15,6 +15,7 @@
 
 #include "core/backup_outcome.h"
 #include "execute/lease_client.h"
+#include "lib/allocate.h"
 #include "lib/log.h"
 #include "lib/marker.h"
 
@@ -26,18 +27,15 @@ struct backups *
 backups_new(struct server *server, const struct node_asker *asker,
     const char *program)
 {
-	struct backups *backups = calloc(1, sizeof(*backups));
-	unsigned i;
+	struct backups *backups = allocate(sizeof(*backups));
 
-	if (backups == NULL)
-		return NULL;
 	backups->local = server->local;
 	backups->server = server;
 	backups->asker = asker;
 	backups->program = program;
 	snprintf(backups->dir, sizeof(backups->dir), "%s/" REPOSITORY_DIRECTORY,
 	    server->local->conf.run_dir);
-	for (i = 0; i < REPOSITORIES_MAX; i++)
+	for (unsigned i = 0; i < REPOSITORIES_MAX; i++)
 		backups->jobs[i] = (struct backup_runner){ .backups = backups,
 			.number = i };
 	backups->restore.backups = backups->cleanup.backups = backups;
@@ -126,7 +124,7 @@ advance_job(struct backup_runner *runner)
 	    &state->repositories[runner->number].run;
 	char key[RUNNER_KEY_MAX] = "", lsn[LSN_TEXT_MAX], label[64];
 	const char *known = state->repositories[runner->number].walk.text;
-	json_t *known_nodes;
+	json_auto_t *known_nodes = NULL;
 
 	if (run->backup_job != BACKUP_JOB_NONE &&
 	    run->runner_id == local_self(local) &&
@@ -158,7 +156,6 @@ advance_job(struct backup_runner *runner)
 		.known_damage = known,
 		.known_nodes = known_nodes },
 	    job_ended);
-	json_decref(known_nodes);
 }
 
 /* ---- the restored copy ---- */
@@ -207,11 +204,10 @@ is_restoring_here(const struct backups *backups)
 static bool
 is_testing(const struct backups *backups)
 {
-	const struct backup_job_run *run;
-	unsigned i;
+	for (unsigned i = 0; i < REPOSITORIES_MAX; i++) {
+		const struct backup_job_run *run =
+		    &backups->local->state.repositories[i].run;
 
-	for (i = 0; i < REPOSITORIES_MAX; i++) {
-		run = &backups->local->state.repositories[i].run;
 		if (run->backup_job == BACKUP_JOB_TEST &&
 		    run->runner_id == local_self(backups->local))
 			return true;

@@ -16,6 +16,7 @@
 #include "backup/kept_repositories.h"
 #include "core/texts.h"
 #include "execute/member_address.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
@@ -329,11 +330,11 @@ repository_text(struct backups *backups, const struct repository_spec *spec)
 {
 	const struct conf *conf = &backups->local->conf;
 	char secret[REPOSITORY_SECRET_MAX],
-	    errmsg[ERRMSG_MAX] = "out of memory";
+	    errmsg[ERRMSG_MAX];
 	char *text;
 
 	if (spec->place[0] == '\0')
-		text = strdup("");
+		text = allocate_text("");
 	else if (backups_read_secret(conf, spec->secret, secret, errmsg) == 0)
 		text = repository_conf_text(spec, secret, conf, false, errmsg);
 	else {

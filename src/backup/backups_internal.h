@@ -118,6 +118,7 @@ void backups_forget_secret(struct backups *backups, uint64_t mark);
 void backups_proof_turn(struct backups *backups);
 
 /* ---- backups_report.c ---- */
+/* Sends a report to the coordinator, and releases it. */
 void backups_send_report(struct backups *backups, json_t *report);
 
 /* ---- backup_runner.c ---- */

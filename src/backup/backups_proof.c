@@ -22,13 +22,10 @@
 static void
 ask(struct backups *backups, unsigned number)
 {
-	json_t *report = backup_report_json(&(struct backup_report){
-	    .job_change = BACKUP_JOB_WANT,
-	    .number = { true, number },
-	    .job_kind = { true, BACKUP_JOB_VERIFY } });
-
-	backups_send_report(backups, report);
-	json_decref(report);
+	backups_send_report(backups,
+	    MESSAGE_JSON_OF(backup_report, .job_change = BACKUP_JOB_WANT,
+		.number = { true, number },
+		.job_kind = { true, BACKUP_JOB_VERIFY }));
 }
 
 /* ---- a repository in a directory of this host ---- */

@@ -27,6 +27,7 @@ backups_send_report(struct backups *backups, json_t *update)
 	else if (node != NULL)
 		node_ask(backups->asker, node, "backup-news",
 		    json_incref(update), NULL, NULL);
+	json_decref(update);
 }
 
 static void
@@ -230,7 +231,6 @@ backups_record_event(struct backups *backups, const char *text)
 {
 	const struct local *local = backups->local;
 	struct announcement *unused = NULL;
-	json_t *update;
 	unsigned i;
 
 	for (i = 0; i < ANNOUNCEMENTS_MAX; i++)
@@ -242,9 +242,8 @@ backups_record_event(struct backups *backups, const char *text)
 		return false;
 	*unused = (struct announcement){ kind_of(text),
 		monotime_add_ms(local->now, QUIET_MS) };
-	update = backup_report_json(&(struct backup_report){ .event = text });
-	backups_send_report(backups, update);
-	json_decref(update);
+	backups_send_report(backups,
+	    MESSAGE_JSON_OF(backup_report, .event = text));
 	return true;
 }
 

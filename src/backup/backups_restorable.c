@@ -15,13 +15,6 @@
 #define TIMEOUT_MS	1800000
 
 static void
-ignore_progress(void *arg, const char *text)
-{
-	(void)arg;
-	(void)text;
-}
-
-static void
 keep(struct backups *backups, json_t *repositories, const char *error)
 {
 	struct restorable_cache *listing = &backups->listing;
@@ -58,9 +51,7 @@ listed(void *arg, const struct backup_reply *reply)
 static void
 begin(struct backups *backups)
 {
-	static const struct backup_process_callbacks callbacks = {
-		ignore_progress, listed
-	};
+	static const struct backup_process_callbacks callbacks = { NULL, listed };
 	char errmsg[ERRMSG_MAX];
 	json_t *list = backups_repositories(backups->local, errmsg);
 

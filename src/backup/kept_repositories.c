@@ -112,9 +112,8 @@ kept_repositories_write(const struct conf *conf, json_t *list,
 
 	if (json_array_size(list) == 0)
 		return 0;
-	if (directory_make(dir, 0700, errmsg) != 0)
-		return -1;
-	if (write_list(dir, list, system_identifier, errmsg) != 0)
+	if (directory_make(dir, 0700, errmsg) != 0 ||
+	    write_list(dir, list, system_identifier, errmsg) != 0)
 		return -1;
 	json_array_foreach(list, i, one)
 		if (write_secrets(conf, dir, one, errmsg) != 0)

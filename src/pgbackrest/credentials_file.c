@@ -8,11 +8,11 @@
 
 #include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "core/texts.h"
 #include "core/typed.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "lib/text_lines.h"
@@ -250,11 +250,11 @@ static void
 read_row(struct credentials_reader *reader, const char *header, char *row)
 {
 	const char separator = csv_separator(header);
-	char *copy, *titles;
+	SCOPED_FREE char *copy = allocate_text(header);
+	char *titles = copy;
 
 	if (row[strspn(row, ",;\t\" ")] == '\0' || row[0] == '#')
 		return;
-	titles = copy = strdup(header);
 	while (titles != NULL && row != NULL) {
 		const char *name = known_name(reader,
 		    next_field(&titles, separator));
@@ -266,7 +266,6 @@ read_row(struct credentials_reader *reader, const char *header, char *row)
 	if (titles != NULL || (row != NULL && row[strspn(row, ",;")] != '\0'))
 		set_error(reader,
 		    "does not have the same columns as the header");
-	free(copy);
 }
 
 /* ---- choosing a profile ---- */
@@ -276,8 +275,9 @@ static const char *
 choose_profile(const struct credentials_reader *reader, const char *wanted,
     char *errmsg)
 {
-	json_t *usable = json_object(), *profile;
-	const char *name, *last = NULL, *chosen = NULL;
+	json_auto_t *usable = json_object();
+	json_t *profile;
+	const char *name, *last = NULL;
 	char names[ERRMSG_MAX / 2];
 
 	json_object_foreach(reader->profiles, name, profile)
@@ -297,7 +297,7 @@ choose_profile(const struct credentials_reader *reader, const char *wanted,
 		    "role_arn, SSO and credential_process are not supported");
 	else if (json_object_size(usable) == 1 &&
 	    (wanted == NULL || strcmp(last, NO_PROFILE) == 0))
-		chosen = last;
+		return last;
 	else if (json_object_get(usable, NO_PROFILE) != NULL)
 		fail(errmsg,
 		    "the file has keys both before and after its first "
@@ -313,9 +313,8 @@ choose_profile(const struct credentials_reader *reader, const char *wanted,
 		    "to one of: %s",
 		    wanted, names);
 	else
-		chosen = wanted;
-	json_decref(usable);
-	return chosen;
+		return wanted;
+	return NULL;
 }
 
 static int
@@ -326,7 +325,7 @@ read_lines(struct credentials_reader *reader, const json_t *lines, char *errmsg)
 	while (reader->line < json_array_size(lines)) {
 		const char *text = json_string_value(json_array_get(lines,
 		    reader->line++));
-		char *line;
+		SCOPED_FREE char *line = allocate_text(text);
 
 		if (text[0] == '{')
 			return fail(errmsg,
@@ -334,9 +333,6 @@ read_lines(struct credentials_reader *reader, const json_t *lines, char *errmsg)
 			    "aws_access_key_id=... and "
 			    "aws_secret_access_key=..., or pass a Google Cloud "
 			    "key file with --option gcs-key=FILE");
-		line = strdup(text);
-		if (line == NULL)
-			return fail(errmsg, "out of memory");
 		if (json_object_size(reader->profiles) == 1 && text[0] != ';' &&
 		    csv_separator(text) != '\0')
 			header = text;
@@ -344,7 +340,6 @@ read_lines(struct credentials_reader *reader, const json_t *lines, char *errmsg)
 			read_row(reader, header, line);
 		else
 			read_line(reader, line);
-		free(line);
 	}
 	return 0;
 }
@@ -352,24 +347,20 @@ read_lines(struct credentials_reader *reader, const json_t *lines, char *errmsg)
 json_t *
 credentials_file_parse(const json_t *lines, const char *profile, char *errmsg)
 {
-	struct credentials_reader reader = { .profiles = json_object() };
-	const char *name = NULL;
-	json_t *found = NULL;
+	json_auto_t *profiles = json_object();
+	struct credentials_reader reader = { .profiles = profiles };
+	const char *name;
+	json_t *found;
 
 	enter_profile(&reader, NO_PROFILE);
-	if (read_lines(&reader, lines, errmsg) == 0)
-		name = choose_profile(&reader, profile, errmsg);
-	if (name != NULL) {
-		found = json_object_get(reader.profiles, name);
-		if (strcmp(name, NO_PROFILE) != 0)
-			json_object_set_new(found, "profile",
-			    json_string(name));
-	}
-	if (json_object_get(found, "error") != NULL) {
-		fail(errmsg, "%s", json_text(found, "error"));
-		found = NULL;
-	}
-	json_incref(found);
-	json_decref(reader.profiles);
-	return found;
+	if (read_lines(&reader, lines, errmsg) != 0 ||
+	    (name = choose_profile(&reader, profile, errmsg)) == NULL)
+		return NULL;
+	found = json_object_get(profiles, name);
+	if (strcmp(name, NO_PROFILE) != 0)
+		json_object_set_new(found, "profile", json_string(name));
+	if (json_object_get(found, "error") == NULL)
+		return json_incref(found);
+	fail(errmsg, "%s", json_text(found, "error"));
+	return NULL;
 }

@@ -388,10 +388,7 @@ is_only_for_backup(const char *name)
 		"bundle", "exclude", "expire-auto", "hardlink", "manifest-",
 		"resume", "retention-" };
 
-	for (size_t i = 0; i < COUNT_OF(prefixes); i++)
-		if (text_starts(name, prefixes[i]))
-			return true;
-	return false;
+	return text_starts_with_any(name, prefixes, COUNT_OF(prefixes));
 }
 
 static void
@@ -449,14 +446,13 @@ adopt_option(struct repo_adoption *a, const struct pgbackrest_option *o,
 static void
 keep_defaults(struct repo_adoption *a)
 {
-	json_t *defaults = json_object();
+	json_auto_t *defaults = json_object();
 
 	if (find(a, 0, "compress-level") != NULL)
 		repository_add_option(defaults, "compress-type", "gz");
 	if (json_object_get(a->options, "s3-endpoint") != NULL)
 		repository_add_option(defaults, "s3-uri-style", "host");
 	json_object_update_missing(a->options, defaults);
-	json_decref(defaults);
 }
 
 json_t *

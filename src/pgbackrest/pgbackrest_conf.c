@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -174,16 +175,13 @@ pgbackrest_conf_parse(struct pgbackrest_conf *conf, const char *file,
 		return fail(errmsg, "out of memory");
 	conf->options = grown;
 	while (error == NULL && option.line < json_array_size(lines)) {
-		char *line = strdup(json_string_value(json_array_get(lines,
+		SCOPED_FREE char *line = allocate_text(json_string_value(json_array_get(lines,
 		    option.line++)));
 
-		if (line == NULL)
-			error = "out of memory";
-		else if (line[0] == '[')
+		if (line[0] == '[')
 			error = parse_section(conf, &option, line);
 		else if (!text_lines_is_comment(line))
 			error = parse_option(conf, &option, line);
-		free(line);
 	}
 	return error == NULL ?
 	    0 :
@@ -192,22 +190,13 @@ pgbackrest_conf_parse(struct pgbackrest_conf *conf, const char *file,
 
 /* ---- finding and reading the files ---- */
 
-static const char *
-join(struct pgbackrest_conf *conf, const char *directory, const char *name)
-{
-	return keep(conf, PATH_JOIN(directory, name));
-}
-
 static int
 read_file(struct pgbackrest_conf *conf, const char *path, char *errmsg)
 {
-	json_t *lines = text_lines_read(path, errmsg);
-	const int result = lines != NULL ?
-	    pgbackrest_conf_parse(conf, path, lines, errmsg) :
-	    -1;
+	json_auto_t *lines = text_lines_read(path, errmsg);
 
-	json_decref(lines);
-	return result;
+	return lines != NULL ? pgbackrest_conf_parse(conf, path, lines, errmsg) :
+			       -1;
 }
 
 /*
@@ -223,7 +212,7 @@ read_directory(struct pgbackrest_conf *conf, const char *directory,
 
 	while (walk_next(&walk))
 		if (access(walk.path, F_OK) == 0 || errno != ENOENT)
-			walk.result = read_file(conf, keep(conf, walk.path),
+			walk.result = read_file(conf, walk.path,
 			    errmsg);
 	return walk.result;
 }
@@ -243,13 +232,13 @@ include_directory(struct pgbackrest_conf *conf, const char *file)
 		return directory;
 	if (!usual)
 		file_directory_of(file, parent, sizeof(parent));
-	directory = join(conf, parent, "conf.d");
+	directory = keep(conf, PATH_JOIN(parent, "conf.d"));
 	if (access(directory, F_OK) != 0 && errno == ENOENT)
 		return NULL;
 	/* A conf.d next to postgresql.conf may belong to PostgreSQL instead. */
 	if (usual ||
 	    (strcmp(basename(file), FILE_NAME) == 0 &&
-		access(join(conf, parent, "postgresql.conf"), F_OK) != 0))
+		access(PATH_JOIN(parent, "postgresql.conf"), F_OK) != 0))
 		return directory;
 	json_array_append_new(conf->warnings,
 	    json_sprintf("\"%s\" was not read; if pgBackRest uses that "
@@ -284,7 +273,7 @@ pgbackrest_conf_read(struct pgbackrest_conf *conf, const char *path,
 {
 	struct stat st;
 	const bool is_directory = stat(path, &st) == 0 && S_ISDIR(st.st_mode);
-	const char *file = is_directory ? join(conf, path, FILE_NAME) : path;
+	const char *file = is_directory ? PATH_JOIN(path, FILE_NAME) : path;
 	const char *directory = include_directory(conf, file);
 	const bool only_includes = is_directory && directory != NULL &&
 	    access(file, F_OK) != 0 && errno == ENOENT;

@@ -470,7 +470,7 @@ repository_conf_text(const struct repository_spec *spec, const char *secret,
     const struct conf *conf, bool by_ssh, char *errmsg)
 {
 	struct repository_location place;
-	json_t *options;
+	json_auto_t *options = NULL;
 	struct text_buffer out = { 0 };
 
 	if (repository_parse_location(spec->place, &place, errmsg) != 0)
@@ -483,6 +483,5 @@ repository_conf_text(const struct repository_spec *spec, const char *secret,
 		    json_string(PATH_JOIN(conf->run_dir,
 			REPOSITORY_DIRECTORY "/ssh")));
 	put_conf(&out, options, spec, conf);
-	json_decref(options);
 	return text_finish(&out, errmsg);
 }

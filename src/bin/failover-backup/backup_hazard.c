@@ -23,8 +23,7 @@ find_hazard(const struct timeline_branch *branch, const struct backup *backup,
 {
 	struct backup_run *run = branch->catalog->repo.run;
 	const struct wal_span span = { branch, backup->start, backup->stop,
-		lineage_reach(&branch->lineage, &branch->catalog->segments,
-		    backup->start) };
+		branch_reach(branch, backup) };
 	struct replay_check check = { 0 };
 	const int result = wal_archive_read(&span, note_record, &check);
 

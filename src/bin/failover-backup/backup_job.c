@@ -20,14 +20,13 @@ static json_t *
 ask_server(struct catalog *catalog, const char *node, enum backup_verb verb)
 {
 	struct pgbackrest *repo = &catalog->repo;
+	json_auto_t *repositories = json_pack("[O]", repo->given);
 	const struct backup_request request = { .verb = verb,
 		.needs_server = true,
 		.new_version = catalog_is_of_other_version(catalog),
-		.repositories = json_pack("[O]", repo->given) };
-	json_t *facts = verbs_ask(repo->run, node, &request);
+		.repositories = repositories };
 
-	json_decref(request.repositories);
-	return facts;
+	return verbs_ask(repo->run, node, &request);
 }
 
 static json_t *
@@ -64,7 +63,7 @@ take_backup(struct catalog *catalog, struct pgbackrest_backup_options *how,
 
 	for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
 		const struct backup *last;
-		json_t *answer;
+		json_auto_t *answer = NULL;
 
 		if (pgbackrest_backup(&catalog->repo, how) != 0 ||
 		    catalog_read(catalog) != 0)
@@ -87,13 +86,10 @@ take_backup(struct catalog *catalog, struct pgbackrest_backup_options *how,
 			warnings_add(run, run->errmsg);
 			return 1;
 		}
-		if (json_text(answer, "text")[0] == '\0') {
-			json_decref(answer);
+		if (json_text(answer, "text")[0] == '\0')
 			return 0;
-		}
 		shorten_format(text, sizeof(text), HAZARD_FORMAT, last->label,
 		    json_text(answer, "text"));
-		json_decref(answer);
 		run_progress(run, "%s", text);
 		how->full = false;
 		how->delta = true;

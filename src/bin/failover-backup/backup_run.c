@@ -16,29 +16,19 @@
 #include "lib/directory.h"
 #include "lib/file.h"
 
-static int
-read_cluster(struct backup_run *run)
-{
-	const char *path = PATH_JOIN(run->dir, "cluster.json");
-	json_t *cluster;
-
-	cluster = json_load_file(path, 0, NULL);
-	if (cluster == NULL)
-		return fail(run->errmsg, "could not read \"%s\"", path);
-	run->cluster = cluster;
-	return 0;
-}
-
 int
 run_init(struct backup_run *run, const char *dir)
 {
+	const char *cluster = PATH_JOIN(dir, "cluster.json");
+
 	snprintf(run->dir, sizeof(run->dir), "%s", dir);
 	/* PGBACKREST_* variables would override the files that this program writes. */
 	child_leave_agent();
-	if (conf_read(&run->conf, PATH_JOIN(dir, "node.conf"), run->errmsg) !=
-		0 ||
-	    read_cluster(run) != 0)
+	if (conf_read(&run->conf, PATH_JOIN(dir, "node.conf"), run->errmsg) != 0)
 		return -1;
+	run->cluster = json_load_file(cluster, 0, NULL);
+	if (run->cluster == NULL)
+		return fail(run->errmsg, "could not read \"%s\"", cluster);
 	/*
 	 * A standby that is kept on another version acts as a witness, because
 	 * pgBackRest would take its pg_control file to mean that version's archive.

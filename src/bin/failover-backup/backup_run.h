@@ -82,11 +82,6 @@ int program_run(struct backup_run *run, const char *const *argv, char **output);
 
 /* Logs a one-line warning and adds it to run->warnings. */
 void warnings_add(struct backup_run *run, const char *text);
-/*
- * Calls warnings_add() for each warning in pgBackRest's log, except harmless
- * ones.
- */
-void warnings_collect(struct backup_run *run, const char *log);
 json_t *warnings_json(const struct backup_run *run);
 /*
  * Sets text to "pgBackRest warns: " and the first warning, or to "" if there is

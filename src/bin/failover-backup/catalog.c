@@ -12,6 +12,7 @@
 
 #include "core/backup_outcome.h"
 #include "core/mutant.h"
+#include "lib/allocate.h"
 #include "owner.h"
 
 #define SEGMENT_NAME_LEN    24
@@ -221,9 +222,8 @@ read_segments(struct catalog *catalog, char *names, bool with_segments)
 static int
 read_catalog(struct catalog *catalog, bool with_segments)
 {
-	json_t *info = pgbackrest_info(&catalog->repo);
-	char *names;
-	int result;
+	json_auto_t *info = pgbackrest_info(&catalog->repo);
+	SCOPED_FREE char *names = NULL;
 
 	free(catalog->backups);
 	free(catalog->segments.ranges);
@@ -233,17 +233,14 @@ read_catalog(struct catalog *catalog, bool with_segments)
 	if (!with_segments)
 		catalog->repo.database = find_own_database(catalog,
 		    below(json_array_get(info, 0), "db"));
-	result = read_stanza(catalog, json_array_get(info, 0));
-	json_decref(info);
-	if (result != 0 || !catalog->exists ||
-	    (!with_segments && !catalog->is_own))
-		return result;
+	if (read_stanza(catalog, json_array_get(info, 0)) != 0)
+		return -1;
+	if (!catalog->exists || (!with_segments && !catalog->is_own))
+		return 0;
 	names = pgbackrest_list(&catalog->repo, catalog->directory,
 	    with_segments);
-	result = names != NULL ? read_segments(catalog, names, with_segments) :
+	return names != NULL ? read_segments(catalog, names, with_segments) :
 				 -1;
-	free(names);
-	return result;
 }
 
 int

@@ -107,6 +107,8 @@ int catalog_read_previous(struct catalog *catalog);
 bool catalog_is_of_other_version(const struct catalog *catalog);
 
 /* ---- timeline_branch.c ---- */
+
+bool catalog_has_file(const struct catalog *catalog, struct wal_range file);
 /*
  * These set *branch to the current branch and to the previous branch.  They
  * return 1 on success, or 0 if there is no such branch.  The timelines of another
@@ -116,6 +118,9 @@ int branch_current(struct catalog *catalog, struct timeline_branch *branch);
 int branch_previous(struct timeline_branch *branch);
 /* Reads the branch that ends with the given timeline from branch->catalog. */
 int branch_read(struct timeline_branch *branch, uint32_t timeline);
+/* Returns the end of the WAL that follows the backup without a gap. */
+lsn_t branch_reach(const struct timeline_branch *branch,
+    const struct backup *backup);
 /*
  * Returns true if the backup belongs to the branch, and the archive has the WAL
  * that makes the backup consistent.

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/file.h"
 #include "lib/ip_address.h"
 #include "net/peer.h"
@@ -35,8 +36,6 @@ struct channel {
 void
 channel_close(struct channel *channel)
 {
-	if (channel == NULL)
-		return;
 	SSL_free(channel->ssl);
 	(void)close(channel->fd);
 	free(channel);
@@ -62,10 +61,9 @@ tune(int fd)
 		{ IPPROTO_TCP, TCP_KEEPIDLE, GREETING_S },
 		{ IPPROTO_TCP, TCP_KEEPINTVL, GREETING_S },
 		{ IPPROTO_TCP, TCP_USER_TIMEOUT, SILENT_MS } };
-	size_t i;
 
 	(void)fcntl(fd, F_SETFL, 0);
-	for (i = 0; i < sizeof(options) / sizeof(options[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(options); i++)
 		(void)setsockopt(fd, options[i][0], options[i][1],
 		    &options[i][2], sizeof(int));
 	set_deadline(fd, GREETING_S);
@@ -84,24 +82,32 @@ new_session(struct backup_run *run)
 	return ssl;
 }
 
+bool
+channel_is_member_key(const struct backup_run *run, const char *node,
+    const uint8_t hash[KEY_HASH_LEN])
+{
+	const json_t *member = run_member(run, node);
+	char key[2 * KEY_HASH_LEN + 1];
+
+	text_hex(key, hash, KEY_HASH_LEN);
+	return strcmp(key, json_text(member, "key")) == 0 ||
+	    strcmp(key, json_text(member, "next_key")) == 0;
+}
+
 /* Checks that the peer is the given member. */
 static int
 check_member(struct backup_run *run, SSL *ssl, const char *node)
 {
-	char name[NAME_MAX_LEN + 1], key[2 * KEY_HASH_LEN + 1];
+	char name[NAME_MAX_LEN + 1];
 	uint8_t hash[KEY_HASH_LEN];
-	const json_t *member;
 
 	if (tls_peer_identity(ssl, name, hash, run->errmsg) != 0)
 		return -1;
-	text_hex(key, hash, KEY_HASH_LEN);
-	member = run_member(run, name);
 	if (strcmp(name, node) != 0)
 		return fail(run->errmsg,
 		    "the node's address is in use by a different node, %s",
 		    name);
-	if (strcmp(key, json_text(member, "key")) != 0 &&
-	    strcmp(key, json_text(member, "next_key")) != 0)
+	if (!channel_is_member_key(run, name, hash))
 		return fail(run->errmsg,
 		    "%s is not a member, or presented the wrong key when "
 		    "connecting",
@@ -113,13 +119,9 @@ check_member(struct backup_run *run, SSL *ssl, const char *node)
 static struct channel *
 secure(struct backup_run *run, int fd, const char *node)
 {
-	struct channel *channel = calloc(1, sizeof(*channel));
+	struct channel *channel = allocate(sizeof(*channel));
 
 	fail(run->errmsg, "out of memory");
-	if (channel == NULL) {
-		(void)close(fd);
-		return NULL;
-	}
 	*channel = (struct channel){ fd, new_session(run) };
 	if (channel->ssl == NULL || SSL_set_fd(channel->ssl, fd) != 1) {
 		channel_close(channel);
@@ -141,7 +143,7 @@ channel_dial(struct backup_run *run, const char *node)
 {
 	const json_t *member = run_member(run, node);
 	struct channel *channel = NULL;
-	char byte = PEER_STREAM, words[ERRMSG_MAX];
+	char byte = PEER_STREAM;
 	const int fd = member == NULL ?
 	    fail(run->errmsg, "the node is not a member of the cluster") :
 	    ip_connect_agent(json_text_or(member, "known_address",
@@ -158,24 +160,17 @@ channel_dial(struct backup_run *run, const char *node)
 		    "its agent is not responding, or is too busy");
 		(void)close(fd);
 	}
-	if (channel == NULL) {
-		snprintf(words, sizeof(words), "could not reach %s", node);
-		run_prefix_error(run, words);
-	}
+	if (channel == NULL)
+		run_prefix_error(run, PATH_FORMAT("could not reach %s", node));
 	return channel;
 }
 
 struct channel *
-channel_from_agent(struct backup_run *run)
+channel_from_agent(void)
 {
-	struct channel *channel = calloc(1, sizeof(*channel));
+	static struct channel channel = { .fd = STDIN_FILENO };
 
-	if (channel == NULL) {
-		fail(run->errmsg, "out of memory");
-		return NULL;
-	}
-	channel->fd = STDIN_FILENO;
-	return channel;
+	return &channel;
 }
 
 /* ---- sending and receiving ---- */
@@ -215,13 +210,9 @@ send_bytes(struct channel *channel, const char *bytes, size_t len)
 int
 channel_send(struct channel *channel, json_t *value)
 {
-	char *line = json_line(value);
-	const int result = line != NULL ?
-	    send_bytes(channel, line, strlen(line)) :
-	    -1;
+	SCOPED_FREE char *line = json_line(value);
 
-	free(line);
-	return result;
+	return line != NULL ? send_bytes(channel, line, strlen(line)) : -1;
 }
 
 /*
@@ -231,19 +222,14 @@ channel_send(struct channel *channel, json_t *value)
 json_t *
 channel_receive(struct channel *channel)
 {
-	char *line = malloc(LINE_MAX_BYTES);
-	json_t *value = NULL;
-	size_t len;
+	SCOPED_FREE char *line = malloc(LINE_MAX_BYTES);
 
-	for (len = 0; line != NULL && len < LINE_MAX_BYTES &&
+	for (size_t len = 0; line != NULL && len < LINE_MAX_BYTES &&
 	     receive_bytes(channel, line + len, 1) == 1;
 	     len++)
-		if (line[len] == '\n') {
-			value = json_loadb(line, len, 0, NULL);
-			break;
-		}
-	free(line);
-	return value;
+		if (line[len] == '\n')
+			return json_loadb(line, len, 0, NULL);
+	return NULL;
 }
 
 /*

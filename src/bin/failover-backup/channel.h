@@ -8,13 +8,19 @@
 #ifndef FAILOVER_BACKUP_CHANNEL_H
 #define FAILOVER_BACKUP_CHANNEL_H
 
+#include "net/tls.h"
+
 #include "backup_run.h"
 
+/* Returns true if the cluster has pinned this key for that member. */
+bool channel_is_member_key(const struct backup_run *run, const char *node,
+    const uint8_t hash[KEY_HASH_LEN]);
 struct channel *channel_dial(struct backup_run *run, const char *node);
 /*
- * Opens a channel on stdin.  The agent has verified the caller and handles TLS.
+ * Returns the channel on stdin, which is never closed.  The agent has verified the
+ * caller and handles TLS.
  */
-struct channel *channel_from_agent(struct backup_run *run);
+struct channel *channel_from_agent(void);
 void channel_close(struct channel *channel);
 
 /* Sends value as one line, and releases it. */

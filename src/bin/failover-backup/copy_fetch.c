@@ -138,7 +138,7 @@ avoid_hazard(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan,
     const struct timeline_branch *branch, const struct backup *backup)
 {
 	const unsigned major = branch->catalog->major;
-	json_t *other = json_deep_copy(plan);
+	json_auto_t *other = json_deep_copy(plan);
 	int result = 0;
 
 	if (choose_safe(branch, backup, other)) {
@@ -146,14 +146,13 @@ avoid_hazard(struct restored_copy *copy, struct pgbackrest *repo, json_t *plan,
 		    fetch_readable(copy, repo, other) == 0) {
 			copy_note(copy, "so backup %s is used",
 			    restore_plan_read(other).label);
-			return json_object_update_new(plan, other);
+			return json_object_update(plan, other);
 		}
 		*repo = branch->catalog->repo;
 		result = remove_attempt(copy, major) == 0 ?
 		    fetch_readable(copy, repo, plan) :
 		    -1;
 	}
-	json_decref(other);
 	copy_note(copy, "no other backup can be used, so check the data");
 	return result;
 }

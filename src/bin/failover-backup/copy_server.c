@@ -6,7 +6,6 @@
  */
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -152,9 +151,10 @@ recover_tablespaces(struct restored_copy *copy, struct pgbackrest *repo,
 static int
 prepare_recovery(struct restored_copy *copy, const json_t *plan)
 {
-	char path[PATH_BUFFER_SIZE], aside[PATH_BUFFER_SIZE],
-	    *errmsg = copy->run->errmsg;
+	char *errmsg = copy->run->errmsg;
 	const char *data_dir = copy->place.pg.data_dir;
+	const char *path = PATH_JOIN(data_dir, COPY_AUTO_CONF);
+	const char *aside = PATH_JOIN(data_dir, AUTO_CONF_ASIDE);
 	struct postgres_control control;
 
 	if (postgres_read_control(&copy->place.pg, &control, errmsg) != 0)
@@ -173,14 +173,12 @@ prepare_recovery(struct restored_copy *copy, const json_t *plan)
 	 * postgresql.auto.conf would override the settings that isolate the
 	 * copy.
 	 */
-	if (rename(path_format(path, "%s/%s", data_dir, COPY_AUTO_CONF),
-		path_format(aside, "%s/%s", data_dir, AUTO_CONF_ASIDE)) != 0 &&
-	    errno != ENOENT)
+	if (rename(path, aside) != 0 && errno != ENOENT)
 		return file_fail(errmsg, "rename", path);
 	if (copy->beside)
 		(void)unlink(aside);
-	(void)unlink(path_format(path, "%s/%s", data_dir, "standby.signal"));
-	return file_write_text(path_format(path, "%s/%s", data_dir,
+	(void)unlink(PATH_JOIN(data_dir, "standby.signal"));
+	return file_write_text(PATH_JOIN(data_dir,
 				   "recovery.signal"),
 	    "", errmsg);
 }

@@ -91,12 +91,10 @@ write_settings(json_t *settings, const char *path, char *errmsg)
 int
 copy_settings_save(struct backup_run *run)
 {
-	json_t *settings = read_node_settings(&run->pg);
-	const int result = write_settings(settings,
-	    PATH_JOIN(run->pg.data_dir, SAVED_SETTINGS), run->errmsg);
+	json_auto_t *settings = read_node_settings(&run->pg);
 
-	json_decref(settings);
-	return result;
+	return write_settings(settings,
+	    PATH_JOIN(run->pg.data_dir, SAVED_SETTINGS), run->errmsg);
 }
 
 /* ---- preloaded libraries ---- */
@@ -132,15 +130,14 @@ set_libraries(json_t *settings, json_t *names)
 static void
 add_node_libraries(json_t *settings, const json_t *node)
 {
-	json_t *saved = json_object(), *all = json_object();
+	json_auto_t *saved = json_object();
+	json_auto_t *all = json_object();
 
 	split_libraries(json_text(settings, LIBRARIES), saved);
 	split_libraries(json_text(node, LIBRARIES), all);
 	json_object_update(all, saved);
 	if (json_object_size(all) > json_object_size(saved))
 		set_libraries(settings, all);
-	json_decref(saved);
-	json_decref(all);
 }
 
 /*
@@ -159,19 +156,18 @@ is_same_library(const char *a, const char *b)
 bool
 copy_settings_drop_library(struct restored_copy *copy, const char *library)
 {
-	json_t *names = json_object(), *unused;
+	json_auto_t *names = json_object();
 	const char *name;
-	bool found = false;
+	json_t *unused;
 
 	split_libraries(json_text(copy->settings, LIBRARIES), names);
 	json_object_foreach(names, name, unused)
 		if (is_same_library(name, library)) {
-			found = json_object_del(names, name) == 0;
+			json_object_del(names, name);
 			set_libraries(copy->settings, names);
-			break;
+			return true;
 		}
-	json_decref(names);
-	return found;
+	return false;
 }
 
 /* ---- sizes ---- */
@@ -242,7 +238,7 @@ copy_settings_read(struct restored_copy *copy,
     const struct postgres_control *control)
 {
 	const struct postgres *restored = &copy->place.pg;
-	json_t *node = read_node_settings(&copy->run->pg);
+	json_auto_t *node = read_node_settings(&copy->run->pg);
 	json_t *settings = copy->settings = json_object();
 
 	/*
@@ -269,7 +265,6 @@ copy_settings_read(struct restored_copy *copy,
 		    get_number(node, origin_limits[i], 0));
 	(void)copy_settings_raise(copy, control);
 	bound_sizes(copy, (int64_t)control->segment_bytes);
-	json_decref(node);
 }
 
 static void
@@ -298,8 +293,6 @@ put_target(json_t *own, const json_t *plan)
 static void
 put_own(json_t *own, const struct restored_copy *copy)
 {
-	char path[PATH_BUFFER_SIZE];
-
 	json_object_update_new(own,
 	    private_server_settings(copy->place.pg.major));
 	private_server_set(own, "hot_standby", "off");
@@ -309,9 +302,9 @@ put_own(json_t *own, const struct restored_copy *copy)
 	private_server_set(own, "wal_init_zero", "off");
 	private_server_set(own, "ident_file", "/dev/null");
 	private_server_set(own, "hba_file",
-	    path_format(path, "%s/%s", copy->place.dir, "pg_hba.conf"));
-	path_format(path, "\"%s\"", copy->run->dir);
-	private_server_set(own, "unix_socket_directories", path);
+	    PATH_JOIN(copy->place.dir, "pg_hba.conf"));
+	private_server_set(own, "unix_socket_directories",
+	    PATH_FORMAT("\"%s\"", copy->run->dir));
 	private_server_set(own, "port", copy->port);
 	private_server_set(own, "archive_mode", copy->keeps_wal ? "on" : "off");
 }
@@ -321,20 +314,16 @@ copy_settings_write(struct restored_copy *copy, const char *restore_command,
     const json_t *plan)
 {
 	char *errmsg = copy->run->errmsg;
-	json_t *all;
-	int result;
+	json_auto_t *all = json_copy(copy->settings);
 
 	if (file_write_text(PATH_JOIN(copy->place.dir, "pg_hba.conf"),
 		"local all all trust\n", errmsg) != 0)
 		return -1;
-	all = json_copy(copy->settings);
 	if (all == NULL)
 		return fail(errmsg, "out of memory");
 	put_own(all, copy);
 	private_server_set(all, "restore_command", restore_command);
 	put_target(all, plan);
-	result = write_settings(all,
+	return write_settings(all,
 	    PATH_JOIN(copy->place.dir, "postgresql.conf"), errmsg);
-	json_decref(all);
-	return result;
 }

@@ -66,21 +66,17 @@ copy_find_tablespaces(struct restored_copy *copy, struct pgbackrest *repo,
 	static struct catalog catalog;
 	static struct timeline_branch branch;
 	struct recovery_window window = { 0 };
-	size_t i;
 
 	catalog.repo = *repo;
 	branch.catalog = &catalog;
 	if (catalog_read(&catalog) != 0 ||
 	    branch_read(&branch, (uint32_t)planned.timeline) != 1)
 		return -1;
-	for (i = 0; i < catalog.count; i++)
-		if (strcmp(catalog.backups[i].label, planned.label) == 0)
-			window.first = &catalog.backups[i];
+	window.first = catalog_find(&catalog, planned.label);
 	if (window.first == NULL)
 		return fail(copy->run->errmsg,
 		    "the backup expired during the restore");
-	window.reach = lineage_reach(&branch.lineage, &catalog.segments,
-	    window.first->start);
+	window.reach = branch_reach(&branch, window.first);
 	copy->covered = wal_tablespaces(&branch, &window);
 	make_mount_points(copy->covered);
 	return copy->covered != NULL ? 0 : -1;
@@ -121,8 +117,7 @@ write_own(const char *path, const char *text)
 	const int result = fd != -1 ? file_write_all(fd, text, strlen(text)) :
 				      -1;
 
-	if (fd != -1)
-		(void)close(fd);
+	file_close(fd);
 	return result;
 }
 

@@ -29,7 +29,7 @@ void
 corruption_describe(struct catalog *catalog, const struct backup *backup,
     char text[ERRMSG_MAX])
 {
-	json_t *files = pgbackrest_corrupt_files(&catalog->repo, backup->label);
+	json_auto_t *files = pgbackrest_corrupt_files(&catalog->repo, backup->label);
 	const size_t count = json_array_size(files);
 	char more[48] = "";
 
@@ -39,7 +39,6 @@ corruption_describe(struct catalog *catalog, const struct backup *backup,
 	snprintf(text, ERRMSG_MAX, OUTCOME_CORRUPT "%s: %s%s, in backup %s",
 	    backup->node[0] != '\0' ? backup->node : "an unknown node",
 	    first_file(files), more, backup->label);
-	json_decref(files);
 }
 
 static bool
@@ -52,11 +51,9 @@ newest_is_damaged(const struct catalog *catalog)
 bool
 corruption_allows_expiry(const struct catalog *catalog)
 {
-	size_t i;
-
 	if (!newest_is_damaged(catalog) || RULE_OFF("backup-keeps-sound"))
 		return true;
-	for (i = 0; i < catalog->count; i++)
+	for (size_t i = 0; i < catalog->count; i++)
 		if (!catalog->backups[i].damaged)
 			return false;
 	return true;
@@ -124,7 +121,7 @@ static void
 survey_node(struct backup_run *run, const char *node, json_t *files,
     bool was_corrupt, struct page_survey *survey)
 {
-	json_t *answer = verbs_ask(run, node,
+	json_auto_t *answer = verbs_ask(run, node,
 	    &(struct backup_request){ .verb = VERB_PAGES, .files = files });
 	const char *file = page_check_read(answer).corrupt_file;
 
@@ -135,7 +132,6 @@ survey_node(struct backup_run *run, const char *node, json_t *files,
 		survey->sound++;
 	if (file[0] != '\0')
 		snprintf(survey->file, sizeof(survey->file), "%s", file);
-	json_decref(answer);
 }
 
 json_t *
@@ -147,10 +143,11 @@ corruption_survey(struct catalog *catalog, const char *known)
 	    catalog->backups[catalog->count - 1].node :
 	    "",
 		   *node;
-	struct page_survey survey = { 0 };
+	json_auto_t *corrupt = json_object();
+	struct page_survey survey = { .corrupt = corrupt };
 	char text[2 * ERRMSG_MAX + CONF_PATH_MAX];
 	char names[ERRMSG_MAX], known_file[256];
-	json_t *files, *member, *result;
+	json_t *files, *member;
 	bool again;
 
 	if (!damaged && !outcome_is_corrupt(known))
@@ -164,7 +161,6 @@ corruption_survey(struct catalog *catalog, const char *known)
 	if (json_object_size(files) > 0)
 		snprintf(survey.file, sizeof(survey.file), "%s",
 		    json_object_iter_key(json_object_iter(files)));
-	survey.corrupt = json_object();
 	json_object_foreach(json_object_get(run->cluster, "members"), node,
 	    member)
 		if (run_has_data(run, node))
@@ -186,10 +182,8 @@ corruption_survey(struct catalog *catalog, const char *known)
 			survey.sound == 0 ?
 			    "; no node is known to have an intact copy" :
 			    "");
-	result = backup_result_json(&(struct backup_result){
+	return backup_result_json(&(struct backup_result){
 	    .needs_backup = { true, again },
 	    .corrupt_nodes = survey.corrupt,
 	    .text = text });
-	json_decref(survey.corrupt);
-	return result;
 }

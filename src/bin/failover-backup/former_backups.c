@@ -13,8 +13,8 @@
 
 #include "backup/backups.h"
 #include "backup/kept_repositories.h"
+#include "channel.h"
 #include "copy.h"
-#include "core/texts.h"
 #include "lib/file.h"
 #include "net/password.h"
 #include "net/tls_stranger.h"
@@ -143,17 +143,6 @@ former_backups_read(const struct backup_run *run)
 }
 
 /* A new host may have the address and the name of a lost one, but not its key. */
-static bool
-is_member_key(const struct backup_run *run, const struct tls_stranger *agent)
-{
-	const json_t *member = run_member(run, agent->node);
-	char key[2 * KEY_HASH_LEN + 1];
-
-	text_hex(key, agent->key_hash, KEY_HASH_LEN);
-	return strcmp(key, json_text(member, "key")) == 0 ||
-	    strcmp(key, json_text(member, "next_key")) == 0;
-}
-
 const char *
 former_running_node(const struct backup_run *run, const json_t *former)
 {
@@ -165,7 +154,7 @@ former_running_node(const struct backup_run *run, const json_t *former)
 		if (json_flag(member, "data") &&
 		    tls_stranger_find(json_text(member, "address"), &agent) &&
 		    strcmp(agent.node, node) == 0 &&
-		    !is_member_key(run, &agent))
+		    !channel_is_member_key(run, node, agent.key_hash))
 			return node;
 	return NULL;
 }
@@ -179,7 +168,7 @@ verb_kept(struct backup_run *run)
 static void
 update_from_witness(struct backup_run *run, const char *node, json_t *former)
 {
-	json_t *kept = verbs_ask(run, node,
+	json_auto_t *kept = verbs_ask(run, node,
 	    &(struct backup_request){ .verb = VERB_KEPT });
 	json_t *one, *newer;
 	size_t i, j;
@@ -198,7 +187,6 @@ update_from_witness(struct backup_run *run, const char *node, json_t *former)
 				    strcmp(json_text(one, "stanza"),
 					json_text(newer, "stanza")) == 0)
 					json_object_update(one, newer);
-	json_decref(kept);
 }
 
 json_t *

@@ -77,37 +77,30 @@ wal_bytes(const struct catalog *catalog, const struct backup *backup,
 	return bytes;
 }
 
-static void
-add_damage(json_t *object, struct catalog *catalog, const struct backup *backup)
-{
-	json_object_set_new(object, "damaged", json_boolean(backup->damaged));
-	if (backup->damaged)
-		json_object_set_new(object, "corrupt_files",
-		    pgbackrest_corrupt_files(&catalog->repo, backup->label));
-}
-
 static json_t *
 backups_json(struct catalog *catalog)
 {
 	json_t *list = json_array();
-	const struct backup *backup;
-	bool is_last;
-	size_t i;
 
-	for (i = 0; i < catalog->count; i++) {
-		backup = &catalog->backups[i];
-		is_last = i + 1 == catalog->count;
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct backup *backup = &catalog->backups[i];
+		const bool is_last = i + 1 == catalog->count;
+
 		json_array_append_new(list,
-		    json_pack("{s:s,s:s,s:I,s:I,s:I,s:I,s:s,s:o,s:b}", "label",
-			backup->label, "kind", backup->kind, "taken_us",
-			(json_int_t)backup->ready_us, "bytes",
+		    json_pack("{s:s,s:s,s:I,s:I,s:I,s:I,s:s,s:o,s:b,s:b,s:o*}",
+			"label", backup->label, "kind", backup->kind,
+			"taken_us", (json_int_t)backup->ready_us, "bytes",
 			(json_int_t)backup->bytes, "stored_bytes",
 			(json_int_t)backup->stored_bytes, "wal_bytes",
 			(json_int_t)wal_bytes(catalog, backup, is_last), "node",
 			backup->node, "epochs",
 			epochs_json(catalog->repo.run, backup, is_last),
-			"restorable", 0));
-		add_damage(json_array_get(list, i), catalog, backup);
+			"restorable", 0, "damaged", backup->damaged,
+			"corrupt_files",
+			backup->damaged ?
+			    pgbackrest_corrupt_files(&catalog->repo,
+				backup->label) :
+			    NULL));
 	}
 	return list;
 }
@@ -144,19 +137,17 @@ add_databases(struct catalog *catalog, struct repository_contents *contents)
 	int more = 1;
 
 	for (; more == 1; more = catalog_read_previous(catalog)) {
-		json_t *backups = backups_json(catalog), *backup;
+		json_auto_t *backups = backups_json(catalog);
+		json_t *backup;
 		size_t i;
 
-		if (find_windows(catalog, backups, contents->windows) != 0) {
-			json_decref(backups);
+		if (find_windows(catalog, backups, contents->windows) != 0)
 			return -1;
-		}
 		json_array_foreach(backups, i, backup) {
 			json_object_set_new(backup, "major",
 			    json_integer(catalog->major));
 			json_array_insert(contents->backups, i, backup);
 		}
-		json_decref(backups);
 	}
 	return more;
 }
@@ -165,36 +156,29 @@ static json_t *
 repository_json(struct backup_run *run, size_t number)
 {
 	static struct catalog catalog;
-	struct repository_contents contents = { 0 };
-	json_t *one = NULL;
 
 	run->warnings[0] = '\0';
 	if (catalog_open(run, number, &catalog) == 0) {
-		contents.backups = json_array();
-		contents.windows = json_array();
-		contents.warnings = warnings_json(run);
-		contents.estimated = !branch_can_measure(run);
+		json_auto_t *backups = json_array();
+		json_auto_t *windows = json_array();
+		json_auto_t *warnings = warnings_json(run);
+		struct repository_contents contents = { .backups = backups,
+			.windows = windows,
+			.warnings = warnings,
+			.estimated = !branch_can_measure(run) };
+
 		if (add_databases(&catalog, &contents) == 0)
-			one = repository_contents_json(&contents);
-		json_decref(contents.backups);
-		json_decref(contents.windows);
-		json_decref(contents.warnings);
+			return repository_contents_json(&contents);
 	}
-	return one != NULL ?
-	    one :
-	    repository_contents_json(&(struct repository_contents){
-		.error = run->errmsg });
+	return MESSAGE_JSON_OF(repository_contents, .error = run->errmsg);
 }
 
 json_t *
 verb_list(struct backup_run *run)
 {
-	json_t *list = json_array(), *data;
-	size_t i;
+	json_auto_t *list = json_array();
 
-	for (i = 0; i < json_array_size(run->request.repositories); i++)
+	for (size_t i = 0; i < json_array_size(run->request.repositories); i++)
 		json_array_append_new(list, repository_json(run, i));
-	data = repository_list_json(&(struct repository_list){ list });
-	json_decref(list);
-	return data;
+	return repository_list_json(&(struct repository_list){ list });
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/path.h"
 
 #define FILES_SECTION "\n[target:file]\n"
@@ -121,10 +122,8 @@ manifest_check(struct pgbackrest *repo, const char *label)
 bool
 manifest_has_checksums(struct pgbackrest *repo, const char *label)
 {
-	char *text = read_manifest(repo, label);
-	const bool result = text != NULL &&
-	    strstr(text, "\noption-checksum-page=true\n") != NULL;
+	SCOPED_FREE char *text = read_manifest(repo, label);
 
-	free(text);
-	return result;
+	return text != NULL &&
+	    strstr(text, "\noption-checksum-page=true\n") != NULL;
 }

@@ -31,7 +31,8 @@
 static int
 choose_stanza(struct backup_run *run, struct pgbackrest *repo)
 {
-	json_t *info = pgbackrest_info(repo), *one;
+	json_auto_t *info = pgbackrest_info(repo);
+	json_t *one;
 	char names[ERRMSG_MAX / 2] = "";
 	const char *name;
 	size_t i;
@@ -48,7 +49,6 @@ choose_stanza(struct backup_run *run, struct pgbackrest *repo)
 			snprintf(repo->spec.stanza, sizeof(repo->spec.stanza),
 			    "%s", name);
 	}
-	json_decref(info);
 	if (repo->spec.stanza[0] != '\0')
 		return pgbackrest_configure(repo);
 	if (names[0] == '\0')
@@ -184,11 +184,10 @@ static bool
 has_original(const struct catalog *catalog, json_t *notes)
 {
 	const struct backup_run *run = catalog->repo.run;
-	json_t *saved = read_saved_cluster(run);
+	json_auto_t *saved = read_saved_cluster(run);
 	const bool found = run->request.staging ||
 	    former_running_node(run, saved) != NULL;
 
-	json_decref(saved);
 	if (found || !is_archive_in_use(catalog))
 		return found;
 	json_array_append_new(notes,
@@ -274,8 +273,10 @@ restore(struct backup_run *run, struct catalog *catalog, json_t *plan,
 static int
 describe_lost_cluster(const struct catalog *catalog, json_t *result)
 {
-	json_t *saved = read_saved_cluster(catalog->repo.run);
-	json_t *witnesses = json_object(), *member, *repositories;
+	json_auto_t *saved = read_saved_cluster(catalog->repo.run);
+	json_auto_t *witnesses = json_object();
+	json_auto_t *repositories = NULL;
+	json_t *member;
 	const char *name;
 
 	json_object_foreach(json_object_get(saved, "members"), name, member)
@@ -288,12 +289,7 @@ describe_lost_cluster(const struct catalog *catalog, json_t *result)
 	MESSAGE_SET(restore_summary, result, settings,
 	    json_object_get(saved, "settings"));
 	MESSAGE_SET(restore_summary, result, repositories, repositories);
-	json_decref(witnesses);
-	json_decref(saved);
-	if (repositories == NULL)
-		return -1;
-	json_decref(repositories);
-	return 0;
+	return repositories != NULL ? 0 : -1;
 }
 
 static void
@@ -321,16 +317,11 @@ end_with_agent(void)
 static bool
 is_in_gap(struct backup_run *run, struct catalog *catalog, const json_t *plan)
 {
-	json_t *trial;
-	int result;
+	json_auto_t *trial = json_deep_copy(plan);
 
-	if (!run->request.is_retry ||
-	    !entry_exists(run->conf.data_dir, STAGING_FILE))
-		return false;
-	trial = json_deep_copy(plan);
-	result = plan_complete(&catalog->repo, trial);
-	json_decref(trial);
-	return result != 0 && run->nearest_us != 0;
+	return run->request.is_retry &&
+	    entry_exists(run->conf.data_dir, STAGING_FILE) &&
+	    plan_complete(&catalog->repo, trial) != 0 && run->nearest_us != 0;
 }
 
 /*
@@ -368,7 +359,9 @@ json_t *
 verb_found(struct backup_run *run)
 {
 	static struct catalog catalog;
-	json_t *plan, *result;
+	json_auto_t *notes = json_array();
+	json_auto_t *plan = NULL;
+	json_t *result;
 
 	end_with_agent();
 	/* A staging copy that is about to be replaced has no say in the plan. */
@@ -377,21 +370,13 @@ verb_found(struct backup_run *run)
 	if (plan == NULL)
 		return NULL;
 	if (run->request.dry_run)
-		result = preview(run, &catalog, plan);
-	else {
-		json_t *notes = json_array();
-
-		result = restore_summary_json(&(struct restore_summary){
-		    .notes = notes });
-		json_decref(notes);
-		if (copy_check_space(run, run->conf.data_dir,
-			restore_plan_read(plan).bytes) != 0 ||
-		    restore(run, &catalog, plan, result) != 0 ||
-		    describe_lost_cluster(&catalog, result) != 0) {
-			json_decref(result);
-			result = NULL;
-		}
-	}
-	json_decref(plan);
-	return result;
+		return preview(run, &catalog, plan);
+	result = MESSAGE_JSON_OF(restore_summary, .notes = notes);
+	if (copy_check_space(run, run->conf.data_dir,
+		restore_plan_read(plan).bytes) == 0 &&
+	    restore(run, &catalog, plan, result) == 0 &&
+	    describe_lost_cluster(&catalog, result) == 0)
+		return result;
+	json_decref(result);
+	return NULL;
 }

@@ -15,6 +15,7 @@
 #include "core/texts.h"
 #include "core/typed.h"
 #include "host/layout.h"
+#include "lib/allocate.h"
 #include "lib/file.h"
 #include "lib/owner.h"
 #include "new_cluster.h"
@@ -73,8 +74,7 @@ check_tablespace(const struct catalog *catalog, const char *line,
 {
 	char quoted[ERRMSG_MAX / 2];
 	const char *value = strchr(line, '='), *path;
-	json_t *target;
-	int result = 0;
+	json_auto_t *target = NULL;
 
 	if (!text_starts(line, "pg_tblspc/") || value == NULL)
 		return 0;
@@ -89,34 +89,26 @@ check_tablespace(const struct catalog *catalog, const char *line,
 	    strlen(paths) + strlen(quoted) + 2 <= ERRMSG_MAX / 2)
 		(void)stpcpy(stpcpy(paths + strlen(paths), " "), quoted);
 	else if (path[0] == '/')
-		result = copy_check_location(catalog->repo.run, catalog->major,
+		return copy_check_location(catalog->repo.run, catalog->major,
 		    path, INT64_MAX);
-	json_decref(target);
-	return result;
+	return 0;
 }
 
 int
-new_cluster_check_tablespaces(const struct catalog *catalog, const char *label)
+new_cluster_check_tablespaces(struct catalog *catalog, const char *label)
 {
-	const struct pgbackrest *repo = &catalog->repo;
-	char file[PATH_BUFFER_SIZE], paths[ERRMSG_MAX / 2] = "",
-							hint[ERRMSG_MAX];
-	const char *const argv[] = { PGBACKREST, repo->config, "repo-get", file,
-		NULL };
-	char *manifest = NULL, *rest;
+	struct pgbackrest *repo = &catalog->repo;
+	char paths[ERRMSG_MAX / 2] = "", hint[ERRMSG_MAX];
+	SCOPED_FREE char *manifest = pgbackrest_read_backup(repo,
+	    PATH_JOIN(label, "backup.manifest"));
 	int result = 0;
 
-	path_format(file, "backup/%s/%s/backup.manifest", repo->spec.stanza,
-	    label);
 	/*
 	 * A damaged manifest is not an error, because the restore can use its
 	 * second copy.
 	 */
-	if (program_run(repo->run, argv, &manifest) == 0)
-		for (rest = manifest; rest != NULL && result == 0;)
-			result = check_tablespace(catalog, strsep(&rest, "\n"),
-			    paths);
-	free(manifest);
+	for (char *rest = manifest; rest != NULL && result == 0;)
+		result = check_tablespace(catalog, strsep(&rest, "\n"), paths);
 	if (result != 0 || paths[0] == '\0')
 		return result;
 	snprintf(hint, sizeof(hint), "Run as root: install -d -o %s -m 700%s",

@@ -44,13 +44,12 @@ mark_primary(struct backup_run *run, char name[WAL_NAME_MAX])
 {
 	const struct backup_request request = { .verb = VERB_MARK };
 	const char *primary = run_primary(run);
-	json_t *reply = primary != NULL ? verbs_ask(run, primary, &request) :
+	json_auto_t *reply = primary != NULL ? verbs_ask(run, primary, &request) :
 					  NULL;
 
 	if (reply == NULL)
 		return -1;
 	snprintf(name, WAL_NAME_MAX, "%s", backup_result_read(reply).wal_file);
-	json_decref(reply);
 	return 0;
 }
 
@@ -106,16 +105,13 @@ restore_files(struct catalog *catalog, const struct backup *backup)
 {
 	struct backup_run *run = catalog->repo.run;
 	struct restored_copy copy = { .run = run };
-	json_t *plan = restore_plan_json(&(struct restore_plan){
+	json_auto_t *plan = restore_plan_json(&(struct restore_plan){
 	    .label = backup->label, .bytes = backup->bytes });
-	int result;
 
 	snprintf(copy.place.pg.data_dir, sizeof(copy.place.pg.data_dir), "%s",
 	    run->conf.data_dir);
 	run_progress(run, "restoring backup %s", backup->label);
-	result = copy_restore_files(&copy, &catalog->repo, plan, NULL);
-	json_decref(plan);
-	return result;
+	return copy_restore_files(&copy, &catalog->repo, plan, NULL);
 }
 
 int
@@ -145,8 +141,7 @@ standby_restore(struct backup_run *run, const char *dir, uint32_t timeline)
 		return -1;
 	/* The restore may have taken hours, and nothing holds back expiry. */
 	if (catalog_find(&catalog, backup.label) == NULL ||
-	    lineage_reach(&branch.lineage, &catalog.segments, backup.start)
-		    .value <
+	    branch_reach(&branch, &backup).value <
 		lineage_end(&branch.lineage, &catalog.segments).value)
 		return fail(run->errmsg,
 		    "backup %s or its WAL expired during the restore",

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "core/mutant.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/file.h"
@@ -35,29 +36,19 @@ static bool
 read_own_lineage(const struct backup_run *run, uint32_t timeline,
     struct lineage *lineage)
 {
-	char errmsg[ERRMSG_MAX], *text = NULL;
+	SCOPED_FREE char *text = NULL;
 
 	if (run->conf.has_postgresql)
 		(void)file_load(HISTORY_PATH(run->conf.data_dir, timeline),
-		    &text, errmsg);
+		    &text, NULL);
 	lineage_read(text != NULL ? text : "", timeline, lineage);
-	free(text);
 	return lineage->count > 1;
 }
 
-/* An older agent names only the timelines on which a primary has opened. */
 static uint32_t
 cluster_timeline(const struct backup_run *run)
 {
-	const json_t *ledger = json_object_get(run->cluster, "ledger");
-	const json_int_t newest = json_number_of(run->cluster,
-	    "newest_timeline");
-
-	return (uint32_t)(newest != 0 ?
-		newest :
-		json_number_of(json_array_get(ledger,
-				   json_array_size(ledger) - 1),
-		    "timeline"));
+	return (uint32_t)json_number_of(run->cluster, "newest_timeline");
 }
 
 /* Returns NULL unless the timeline is in this cluster's epoch history. */
@@ -211,17 +202,6 @@ owner_check_on_primary(const struct pgbackrest *repo)
 	return refuse_segment(repo, name);
 }
 
-static bool
-is_archived(const struct archived_segments *archived, struct wal_range file)
-{
-	for (size_t i = 0; i < archived->count; i++)
-		if (archived->ranges[i].timeline == file.timeline &&
-		    archived->ranges[i].from.value <= file.from.value &&
-		    archived->ranges[i].to.value >= file.to.value)
-			return true;
-	return false;
-}
-
 /*
  * A primary that takes over from itself has all that it has archived, except for an
  * unfinished record or after a restore.  So a later commit on its former timeline,
@@ -296,7 +276,7 @@ check_ancestry(const struct pgbackrest *repo, uint32_t timeline)
 		    bytes);
 		if (!entry_exists(wal, wal_name(file, bytes, name)))
 			return 0;
-	} while (!is_archived(&catalog.segments, file));
+	} while (!catalog_has_file(&catalog, file));
 	if (pgbackrest_differs(&catalog.repo, PATH_JOIN(wal, name)) &&
 	    entry_exists(wal, name) && !RULE_OFF("backup-own-ancestry"))
 		return refuse_segment(repo, name);
@@ -379,22 +359,20 @@ check_takeover(const struct catalog *catalog)
 	    "--take-over; a restore then no longer gives its later commits.";
 	const struct repository_spec *spec = &catalog->repo.spec;
 	struct backup_run *run = catalog->repo.run;
-	json_t *former = former_backups_read(run);
+	json_auto_t *former = former_backups_read(run);
 	const char *node = former_running_node(run, former);
-	int result = 0;
 
 	if (node != NULL)
-		result = run_fail_hint(run, hint,
+		return run_fail_hint(run, hint,
 		    "stanza \"%s\" in %s belongs to another cluster, whose "
 		    "node %s is still running",
 		    spec->stanza, spec->place, node);
-	else if (has_grown(catalog, former))
-		result = run_fail_hint(run, hint,
+	if (has_grown(catalog, former))
+		return run_fail_hint(run, hint,
 		    "stanza \"%s\" in %s belongs to another cluster, which has "
 		    "archived WAL since this copy of the database was made",
 		    spec->stanza, spec->place);
-	json_decref(former);
-	return result;
+	return 0;
 }
 
 int
@@ -405,13 +383,12 @@ owner_check_setup(const struct catalog *catalog)
 	const struct backup_request request = { .verb = VERB_FACTS,
 		.checks_owner = true,
 		.repositories = run->request.repositories };
-	json_t *facts = NULL;
+	json_auto_t *facts = NULL;
 
 	if (owner_check(&catalog->repo) != 0 ||
 	    (primary[0] != '\0' &&
 		(facts = verbs_ask(run, primary, &request)) == NULL))
 		return -1;
-	json_decref(facts);
 	if (catalog->newest == 0 || primary_of(run, catalog->newest) != NULL ||
 	    run->request.take_over || RULE_OFF("backup-take-over"))
 		return 0;

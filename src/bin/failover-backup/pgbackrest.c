@@ -16,6 +16,7 @@
 #include "core/texts.h"
 #include "core/typed.h"
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/path.h"
@@ -72,20 +73,16 @@ pgbackrest_configure(struct pgbackrest *repo)
 	struct backup_run *run = repo->run;
 	const bool by_ssh = json_object_size(json_object_get(run->cluster,
 				"members")) == 0;
-	char *text = repository_conf_text(&repo->spec,
+	SCOPED_FREE char *text = repository_conf_text(&repo->spec,
 	    json_text(repo->given, "secret"), &run->conf, by_ssh, run->errmsg);
 	char path[CONF_PATH_MAX], name[32];
 	static unsigned made;
-	int result = -1;
 
 	snprintf(name, sizeof(name), "engine%u.conf", ++made);
-	if (text != NULL && run_scratch(run, name, path) == 0) {
-		snprintf(repo->config, sizeof(repo->config), "--config=%s",
-		    path);
-		result = file_replace_unsynced(path, text, 0600, run->errmsg);
-	}
-	free(text);
-	return result;
+	if (text == NULL || run_scratch(run, name, path) != 0)
+		return -1;
+	snprintf(repo->config, sizeof(repo->config), "--config=%s", path);
+	return file_replace_unsynced(path, text, 0600, run->errmsg);
 }
 
 int
@@ -124,11 +121,10 @@ int
 pgbackrest_version(struct backup_run *run, char version[VERSION_SIZE])
 {
 	static const char *const argv[] = { PGBACKREST, "version", NULL };
-	char *output = NULL;
+	SCOPED_FREE char *output = NULL;
 	const bool known = program_run(run, argv, &output) == 0 &&
 	    sscanf(output, "%*s %31s", version) == 1;
 
-	free(output);
 	return known ?
 	    0 :
 	    run_fail_hint(run,
@@ -225,22 +221,25 @@ pgbackrest_written_us(struct pgbackrest *repo, const char *directory,
     const char *name)
 {
 	const int folder = strchr(name, '.') == NULL ? DIRECTORY_NAME_LEN : 0;
+	SCOPED_FREE char *output = NULL;
+	json_auto_t *files = NULL;
 	struct arguments words;
-	json_t *list;
-	char *output;
-	int64_t seconds;
+	json_int_t seconds = 0;
+	const char *stored;
+	json_t *file;
 
 	begin(&words, repo, "repo-ls");
 	ARGUMENTS_ADD(&words, "--output=json");
-	arguments_format(&words, "--filter=^%s", name);
+	arguments_format(&words, "--filter=^%s%s", name, folder > 0 ? "-" : "");
 	arguments_format(&words, "archive/%s/%s%s%.*s", repo->spec.stanza,
 	    directory, folder > 0 ? "/" : "", folder, name);
 	output = output_of(repo, &words);
-	list = output != NULL ? json_loads(output, 0, NULL) : NULL;
-	seconds = json_number_of(json_object_iter_value(json_object_iter(list)),
-	    "time");
-	json_decref(list);
-	free(output);
+	if (output == NULL)
+		return -1;
+	files = json_loads(output, 0, NULL);
+	json_object_foreach(files, stored, file)
+		if (json_number_of(file, "time") > seconds)
+			seconds = json_number_of(file, "time");
 	return seconds * SECOND_US;
 }
 
@@ -271,7 +270,7 @@ pgbackrest_list_backup(struct pgbackrest *repo, const char *label)
 {
 	struct arguments words;
 	json_t *list;
-	char *output;
+	SCOPED_FREE char *output = NULL;
 
 	begin(&words, repo, "repo-ls");
 	ARGUMENTS_ADD(&words, "--recurse", "--output=json");
@@ -280,7 +279,6 @@ pgbackrest_list_backup(struct pgbackrest *repo, const char *label)
 	list = output != NULL ? json_loads(output, 0, NULL) : NULL;
 	if (output != NULL && list == NULL)
 		fail(repo->run->errmsg, "could not list backup %s", label);
-	free(output);
 	return list;
 }
 
@@ -679,7 +677,7 @@ pgbackrest_check_options(struct pgbackrest *repo)
 {
 	struct backup_run *run = repo->run;
 	const bool sftp = strcmp(repo->place.type, "sftp") == 0;
-	char version[VERSION_SIZE], cause[ERRMSG_MAX];
+	char version[VERSION_SIZE];
 	const char *unknown;
 	int status;
 
@@ -703,10 +701,9 @@ pgbackrest_check_options(struct pgbackrest *repo)
 		return 0;
 	if (status < 0)
 		return -1;
-	memcpy(cause, run->errmsg, sizeof(cause));
 	return run_fail_hint(run,
 	    sftp ? SFTP_HINT :
 		   "Set an option with --option NAME=VALUE, or remove it with "
 		   "--option NAME=",
-	    "pgBackRest %s rejects the options: %s", version, cause);
+	    "pgBackRest %s rejects the options: %s", version, run->errmsg);
 }

@@ -54,7 +54,7 @@ json_t *pgbackrest_info(struct pgbackrest *repo);
 /* Returns the names in a directory of the archive, one per line. */
 char *pgbackrest_list(struct pgbackrest *repo, const char *directory,
     bool recurse);
-/* Returns when a WAL or history file was archived, or 0 if that is unknown. */
+/* Returns when a WAL or history file was archived, 0 if it is missing, or -1. */
 int64_t pgbackrest_written_us(struct pgbackrest *repo, const char *directory,
     const char *name);
 char *pgbackrest_read(struct pgbackrest *repo, const char *directory,

@@ -24,9 +24,7 @@ leads_to_target(const struct timeline_branch *branch,
 {
 	return branch_can_use(branch, backup) &&
 	    backup->stop.value <= target.value &&
-	    (lineage_reach(&branch->lineage, &branch->catalog->segments,
-		 backup->start)
-			.value > target.value ||
+	    (branch_reach(branch, backup).value > target.value ||
 		RULE_OFF("fallback-has-wal"));
 }
 

@@ -13,6 +13,17 @@
 #include "core/shorten.h"
 #include "pgbackrest/pgbackrest_log.h"
 
+/* Calls warnings_add() for each warning in the log, except harmless ones. */
+static void
+warnings_collect(struct backup_run *run, const char *log)
+{
+	char text[PGBACKREST_WARNING_MAX];
+
+	while (pgbackrest_next_warning(&log, text))
+		if (!pgbackrest_is_harmless(text))
+			warnings_add(run, text);
+}
+
 /*
  * Newer versions of pgBackRest log to stdout until they have read their
  * options.  This removes those messages from the output and collects their
@@ -67,16 +78,6 @@ warnings_add(struct backup_run *run, const char *text)
 		snprintf(run->warnings + len, room, "%s\n", text);
 	else
 		snprintf(run->warnings + len, room, "%s", more);
-}
-
-void
-warnings_collect(struct backup_run *run, const char *log)
-{
-	char text[PGBACKREST_WARNING_MAX];
-
-	while (pgbackrest_next_warning(&log, text))
-		if (!pgbackrest_is_harmless(text))
-			warnings_add(run, text);
 }
 
 json_t *

@@ -12,6 +12,7 @@
 
 #include "channel.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "pgbackrest.h"
 
 #define WORDS_MAX 128
@@ -24,7 +25,7 @@ remote_call(struct backup_run *run, const char *host, const char *command)
 	const struct backup_request request = { .verb = VERB_ENGINE,
 		.command = command };
 	const char *error;
-	json_t *answer = NULL;
+	json_auto_t *answer = NULL;
 	int result = 0;
 
 	if (channel == NULL)
@@ -39,7 +40,6 @@ remote_call(struct backup_run *run, const char *host, const char *command)
 				     "of the cluster");
 	else
 		channel_relay(channel, STDIN_FILENO, STDOUT_FILENO);
-	json_decref(answer);
 	channel_close(channel);
 	return result;
 }
@@ -107,17 +107,15 @@ start_remote(struct backup_run *run, char *command, int fd)
 static int
 serve_remote(struct backup_run *run)
 {
-	char *command = strdup(run->request.command);
+	SCOPED_FREE char *command = allocate_text(run->request.command);
 	int pair[2] = { -1, -1 };
 	pid_t pid = -1;
 
 	fail(run->errmsg, "out of memory or file descriptors");
-	if (command != NULL &&
-	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0) {
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0) {
 		pid = start_remote(run, command, pair[1]);
 		(void)close(pair[1]);
 	}
-	free(command);
 	if (pid == -1)
 		return channel_send(run->caller,
 		    backup_reply_json(&(struct backup_reply){
@@ -140,9 +138,7 @@ remote_serve(struct backup_run *run)
 {
 	json_t *answer;
 
-	run->caller = channel_from_agent(run);
-	if (run->caller == NULL)
-		return -1;
+	run->caller = channel_from_agent();
 	run->request = backup_request_read(channel_receive(run->caller));
 	if (run->request.verb == VERB_ENGINE)
 		return serve_remote(run);

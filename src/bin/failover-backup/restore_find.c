@@ -359,7 +359,8 @@ answer_of(const struct drop_finder *f)
 {
 	size_t spare = f->losses < COMMITS_MAX ? COMMITS_MAX - f->losses : 0;
 	const bool ends_early = f->until_us != 0 && f->until_us < f->to_us;
-	json_t *list = json_array(), *commit, *data;
+	json_auto_t *list = json_array();
+	json_t *commit;
 	size_t bytes = 0, i;
 
 	json_array_foreach(f->commits, i, commit) {
@@ -372,15 +373,13 @@ answer_of(const struct drop_finder *f)
 			break;
 		json_array_insert(list, 0, commit);
 	}
-	data = drop_search_json(&(struct drop_search){ .commits = list,
+	return drop_search_json(&(struct drop_search){ .commits = list,
 	    .more_commits = (json_int_t)(json_array_size(f->commits) -
 		json_array_size(list)),
 	    .from_us = f->from_us,
 	    .to_us = ends_early ? f->until_us : f->to_us,
 	    .has_older = f->has_older,
 	    .gaps = f->gaps });
-	json_decref(list);
-	return data;
 }
 
 json_t *

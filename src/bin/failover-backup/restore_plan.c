@@ -71,7 +71,7 @@ void
 archive_current_wal(struct backup_run *run)
 {
 	const char *primary = run_primary(run);
-	json_t *done = NULL;
+	json_auto_t *done = NULL;
 
 	if (primary != NULL) {
 		run_progress(run, "asking %s to archive its newest WAL",
@@ -82,7 +82,6 @@ archive_current_wal(struct backup_run *run)
 	if (done == NULL)
 		run_progress(run, "the newest commits may be missing: %s",
 		    run->errmsg);
-	json_decref(done);
 }
 
 static json_t *

@@ -63,7 +63,7 @@ database_of(const json_t *object)
 static struct retention_policy
 read_policy(const struct repository_spec *spec)
 {
-	json_t *whole = repository_spec_json(spec);
+	json_auto_t *whole = repository_spec_json(spec);
 	const json_t *o = json_object_get(whole, "options");
 	const long long full = strtoll(json_text(o, "retention-full"), NULL,
 	    10);
@@ -84,7 +84,6 @@ read_policy(const struct repository_spec *spec)
 		policy.full_count = full;
 	if (policy.archive_count == 0 && policy.archive_type == TYPE_DIFF)
 		policy.archive_count = policy.diff_count;
-	json_decref(whole);
 	return policy;
 }
 
@@ -191,7 +190,8 @@ expire(const struct retention_policy *policy, const json_t *stanza,
     int64_t now_s, const struct backup_expiry *expiry)
 {
 	const json_t *databases = json_object_get(stanza, "db"), *archive;
-	json_t *backups = json_array(), *kept;
+	json_auto_t *backups = json_array();
+	json_auto_t *kept = NULL;
 	long first_full, first_wal;
 	size_t i;
 
@@ -222,8 +222,6 @@ expire(const struct retention_policy *policy, const json_t *stanza,
 			json_array_append_new(expiry->wal,
 			    expire_archive(archive, kept, policy->archive_type,
 				first_wal));
-	json_decref(kept);
-	json_decref(backups);
 }
 
 /* ---- describing the policy ---- */
@@ -336,10 +334,12 @@ retention_predict(const struct repository_spec *spec, const json_t *stanza,
 {
 	const struct retention_policy policy = read_policy(spec);
 	const int fulls_a_week = __builtin_popcount(spec->full.days);
-	json_t *warnings = json_array();
-	json_t *rule = describe(&policy, fulls_a_week), *result;
-	const struct backup_expiry expiry = { .backups = json_array(),
-		.wal = json_array(),
+	json_auto_t *backups = json_array();
+	json_auto_t *wal = json_array();
+	json_auto_t *warnings = json_array();
+	json_auto_t *rule = describe(&policy, fulls_a_week);
+	const struct backup_expiry expiry = { .backups = backups,
+		.wal = wal,
 		.retention = json_string_value(rule),
 		.warnings = warnings };
 
@@ -350,10 +350,5 @@ retention_predict(const struct repository_spec *spec, const json_t *stanza,
 	json_array_append_new(warnings,
 	    warn_of_schedule(&policy, fulls_a_week,
 		json_object_get(stanza, "backup")));
-	result = backup_expiry_json(&expiry);
-	json_decref(expiry.backups);
-	json_decref(expiry.wal);
-	json_decref(warnings);
-	json_decref(rule);
-	return result;
+	return backup_expiry_json(&expiry);
 }

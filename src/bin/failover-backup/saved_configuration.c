@@ -17,6 +17,7 @@
 #include "backup_run.h"
 #include "core/texts.h"
 #include "host/postgres_value.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "net/password.h"
@@ -128,20 +129,18 @@ static int
 save_rules(struct backup_run *run, const char *from, const char *directory,
     const char *name)
 {
-	char errmsg[ERRMSG_MAX], *raw = NULL, *whole;
+	SCOPED_FREE char *raw = NULL;
+	SCOPED_FREE char *whole = NULL;
 	int result = copy_file(run, from, directory, name);
 
-	if (result != 0 || file_load(from, &raw, errmsg) != 0)
+	if (result != 0 || file_load(from, &raw, NULL) != 0)
 		return result;
 	whole = whole_rules(&run->pg, from, raw);
-	result = whole == NULL ?
-	    fail(run->errmsg, "out of memory") :
-	    file_replace_unsynced(PATH_FORMAT("%s/%s" WHOLE_SUFFIX, directory,
-				      name),
-		whole, 0600, run->errmsg);
-	free(whole);
-	free(raw);
-	return result;
+	if (whole == NULL)
+		return fail(run->errmsg, "out of memory");
+	return file_replace_unsynced(
+	    PATH_FORMAT("%s/%s" WHOLE_SUFFIX, directory, name), whole, 0600,
+	    run->errmsg);
 }
 
 /* ---- before a backup ---- */
@@ -153,18 +152,17 @@ copy_parts(struct backup_run *run, const char *from, const char *to,
 	const char *name, json_t *notes))
 {
 	const char *target = PATH_JOIN(to, PARTS);
-	json_t *paths, *path;
+	json_auto_t *paths = postgres_include_dir(PATH_JOIN(from, PARTS));
+	json_t *path;
 	int result = 0;
 	size_t i;
 
-	paths = postgres_include_dir(PATH_JOIN(from, PARTS));
 	if (paths != NULL)
 		(void)mkdir(target, 0700);
 	json_array_foreach(paths, i, path)
 		if (result == 0)
 			result = copy(run, json_string_value(path), target,
 			    basename(json_string_value(path)), notes);
-	json_decref(paths);
 	return result;
 }
 
@@ -175,24 +173,18 @@ copy_parts(struct backup_run *run, const char *from, const char *to,
 static int
 save_cluster(struct backup_run *run, const char *saved)
 {
-	json_t *cluster = json_deep_copy(run->cluster);
-	char *text;
-	int result;
+	json_auto_t *cluster = json_deep_copy(run->cluster);
+	json_t *settings = json_object_get(cluster, "settings");
+	SCOPED_FREE char *text = NULL;
 
-	json_object_del(json_object_get(cluster, "settings"),
-	    "archive_command");
-	json_object_del(json_object_get(cluster, "settings"),
-	    "restore_command");
-	json_object_del(json_object_get(cluster, "settings"), "clone_command");
+	json_object_del(settings, "archive_command");
+	json_object_del(settings, "restore_command");
+	json_object_del(settings, "clone_command");
 	text = json_dumps(cluster, JSON_INDENT(1));
 	if (text == NULL)
-		result = fail(run->errmsg, "out of memory");
-	else
-		result = file_replace_unsynced(PATH_JOIN(saved, "cluster.json"),
-		    text, 0600, run->errmsg);
-	free(text);
-	json_decref(cluster);
-	return result;
+		return fail(run->errmsg, "out of memory");
+	return file_replace_unsynced(PATH_JOIN(saved, "cluster.json"), text,
+	    0600, run->errmsg);
 }
 
 int
@@ -200,7 +192,6 @@ saved_write(struct backup_run *run)
 {
 	const struct postgres *pg = &run->pg;
 	const char *saved = PATH_JOIN(pg->data_dir, SAVED_DIRECTORY);
-	struct conf conf = run->conf;
 
 	if (directory_clear(saved, "*", run->errmsg) != 0 ||
 	    directory_make(saved, 0700, run->errmsg) != 0)
@@ -211,7 +202,7 @@ saved_write(struct backup_run *run)
 	    save_rules(run, pg->ident_file, saved, "pg_ident.conf") != 0 ||
 	    copy_parts(run, PATH_PARENT(pg->config_file), saved, NULL,
 		save_config) != 0 ||
-	    conf_write(&conf, PATH_JOIN(saved, "failoverd.conf"),
+	    conf_write(&run->conf, PATH_JOIN(saved, "failoverd.conf"),
 		run->errmsg) != 0)
 		return -1;
 	for (unsigned i = 1; i <= REPOSITORIES_MAX; i++) {
@@ -230,9 +221,8 @@ is_of_host(const char *name)
 {
 	static const char *const names[] = { "data_directory", "hba_file",
 		"ident_file", "external_pid_file" };
-	size_t i;
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < COUNT_OF(names); i++)
 		if (strcasecmp(name, names[i]) == 0)
 			return true;
 	return false;
@@ -264,15 +254,13 @@ install(struct backup_run *run, const struct postgres *pg, const char *path,
 static char *
 read_saved(const struct postgres *pg, const char *name)
 {
-	char errmsg[ERRMSG_MAX], *text = NULL;
+	char *text;
 
 	if (file_load(PATH_FORMAT("%s/" SAVED_DIRECTORY "/%s", pg->data_dir,
 			  name),
-		&text, errmsg) == 0)
-		return text;
-	return file_load(PATH_JOIN(pg->data_dir, name), &text, errmsg) == 0 ?
-	    text :
-	    NULL;
+		&text, NULL) != 0)
+		(void)file_load(PATH_JOIN(pg->data_dir, name), &text, NULL);
+	return text;
 }
 
 /*
@@ -336,7 +324,8 @@ static int
 install_main(struct backup_run *run, const struct postgres *pg,
     const char *beside, json_t *notes)
 {
-	char *saved = read_saved(pg, "postgresql.conf"), *own = NULL;
+	SCOPED_FREE char *saved = read_saved(pg, "postgresql.conf");
+	SCOPED_FREE char *own = NULL;
 	struct text_buffer out = { 0 };
 
 	if (saved == NULL || !file_is_same(beside, pg->data_dir))
@@ -350,8 +339,6 @@ install_main(struct backup_run *run, const struct postgres *pg,
 		if (saved == NULL || is_of_host(line.name))
 			postgres_put_line(&out, &line);
 	cluster_files_put_include(pg, &out);
-	free(saved);
-	free(own);
 	return install(run, pg, pg->config_file, &out);
 }
 
@@ -364,16 +351,13 @@ static char *
 read_replacement(const struct postgres *pg, const char *name, const char *path,
     const char *text)
 {
-	char file[NAME_SIZE], *here = whole_rules(pg, path, text), *whole;
+	SCOPED_FREE char *here = whole_rules(pg, path, text);
+	char *whole = read_saved(pg, PATH_FORMAT("%s" WHOLE_SUFFIX, name));
 
-	snprintf(file, sizeof(file), "%s" WHOLE_SUFFIX, name);
-	whole = read_saved(pg, file);
-	if (here != NULL && whole != NULL && strcmp(here, whole) == 0) {
-		free(whole);
-		whole = NULL;
-	}
-	free(here);
-	return whole;
+	if (here == NULL || whole == NULL || strcmp(here, whole) != 0)
+		return whole;
+	free(whole);
+	return NULL;
 }
 
 /*
@@ -384,10 +368,9 @@ static void
 note_unsaved_rules(const struct postgres *pg, const char *name,
     const char *path, const char *text, json_t *notes)
 {
-	char file[NAME_SIZE], *whole;
+	SCOPED_FREE char *whole = read_saved(pg,
+	    PATH_FORMAT("%s" WHOLE_SUFFIX, name));
 
-	snprintf(file, sizeof(file), "%s" WHOLE_SUFFIX, name);
-	whole = read_saved(pg, file);
 	if (text == NULL)
 		json_array_append_new(notes,
 		    json_sprintf("The backup has no %s, so that file is NOT "
@@ -402,15 +385,14 @@ note_unsaved_rules(const struct postgres *pg, const char *name,
 				 "NOT restored. Check that your applications "
 				 "can log in.",
 			name));
-	free(whole);
 }
 
 static int
 install_rules(struct backup_run *run, const struct postgres *pg,
     const char *name, const char *path, json_t *notes)
 {
-	char *text = read_saved(pg, name);
-	char *whole = text != NULL ? read_replacement(pg, name, path, text) :
+	SCOPED_FREE char *text = read_saved(pg, name);
+	SCOPED_FREE char *whole = text != NULL ? read_replacement(pg, name, path, text) :
 				     NULL;
 	const char *rules = whole != NULL ? whole : text;
 	struct text_buffer out = { 0 };
@@ -427,8 +409,6 @@ install_rules(struct backup_run *run, const struct postgres *pg,
 				 "replaced with the contents from the backup.",
 			name));
 	note_unsaved_rules(pg, name, path, text, notes);
-	free(whole);
-	free(text);
 	return result;
 }
 

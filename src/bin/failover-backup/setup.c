@@ -186,42 +186,40 @@ check_directory(struct backup_run *run, const char *path, json_t *data)
 	return 0;
 }
 
-json_t *
-verb_probe(struct backup_run *run)
-{
-	json_t *data = verb_facts(run), *info = NULL, *schedules;
-	struct pgbackrest repo;
-	const struct repository_location *place = &repo.place;
-
-	if (data == NULL)
-		return NULL;
-	schedules = schedules_json(run);
-	MESSAGE_SET(backup_facts, data, schedules, schedules);
-	json_decref(schedules);
-	if (pgbackrest_open(run, 0, &repo) != 0 ||
-	    ((place->kind == LOCATION_MOUNTED ||
-		 (place->kind == LOCATION_HOST &&
-		     strcmp(place->host, run->conf.node) == 0)) &&
-		check_directory(run, place->path, data) != 0) ||
-	    (run->request.reads_repository &&
-		(info = pgbackrest_info(&repo)) == NULL) ||
-	    (run->conf.has_postgresql && add_database(run, data) != 0)) {
-		run_prefix_error(run, run->conf.node);
-		json_decref(data);
-		data = NULL;
-	}
-	json_decref(info);
-	return data;
-}
-
-/* ---- on the node that leads the setup ---- */
-
 static bool
 stores_repository(const struct pgbackrest *repo, const char *node)
 {
 	return repo->place.kind == LOCATION_HOST &&
 	    strcmp(repo->place.host, node) == 0;
 }
+
+json_t *
+verb_probe(struct backup_run *run)
+{
+	json_t *data = verb_facts(run);
+	json_auto_t *schedules = NULL;
+	json_auto_t *info = NULL;
+	struct pgbackrest repo;
+
+	if (data == NULL)
+		return NULL;
+	schedules = schedules_json(run);
+	MESSAGE_SET(backup_facts, data, schedules, schedules);
+	if (pgbackrest_open(run, 0, &repo) != 0 ||
+	    ((repo.place.kind == LOCATION_MOUNTED ||
+		 stores_repository(&repo, run->conf.node)) &&
+		check_directory(run, repo.place.path, data) != 0) ||
+	    (run->request.reads_repository &&
+		(info = pgbackrest_info(&repo)) == NULL) ||
+	    (run->conf.has_postgresql && add_database(run, data) != 0)) {
+		run_prefix_error(run, run->conf.node);
+		json_decref(data);
+		return NULL;
+	}
+	return data;
+}
+
+/* ---- on the node that leads the setup ---- */
 
 /*
  * Probes every node that will use the repository, and stores the answers in
@@ -231,7 +229,9 @@ static int
 probe_all(struct pgbackrest *repo, const char *shared_file, bool read,
     json_t *nodes)
 {
-	struct backup_request request = { .verb = VERB_PROBE,
+	json_auto_t *repositories = json_pack("[O]", repo->given);
+	const struct backup_request request = { .verb = VERB_PROBE,
+		.repositories = repositories,
 		.shared_file = shared_file,
 		.reads_repository = read };
 	struct backup_run *run = repo->run;
@@ -242,9 +242,7 @@ probe_all(struct pgbackrest *repo, const char *shared_file, bool read,
 	    member) {
 		if (!run_has_data(run, node) && !stores_repository(repo, node))
 			continue;
-		request.repositories = json_pack("[O]", repo->given);
 		facts = verbs_ask(run, node, &request);
-		json_decref(request.repositories);
 		if (facts == NULL)
 			return -1;
 		json_object_set_new(nodes, node, facts);
@@ -376,23 +374,22 @@ json_t *
 verb_look(struct backup_run *run)
 {
 	static struct catalog catalog;
-	json_t *nodes = json_object(), *info = NULL, *found;
+	const char *shared = json_text(json_object_get(run->cluster, "settings"),
+	    "archive_command");
+	json_auto_t *nodes = json_object();
+	json_auto_t *info = NULL;
+	json_t *found;
 	char own[ERRMSG_MAX], library[ERRMSG_MAX];
 
 	if (pgbackrest_open(run, 0, &catalog.repo) != 0 ||
 	    check_nodes(&catalog.repo, nodes) != 0 ||
 	    catalog_read(&catalog) != 0 || check_owner(run, &catalog) != 0 ||
 	    check_space(run, &catalog, nodes) != 0 ||
-	    (info = pgbackrest_info(&catalog.repo)) == NULL) {
-		json_decref(nodes);
+	    (info = pgbackrest_info(&catalog.repo)) == NULL)
 		return NULL;
-	}
 	postgres_user_command(&run->pg, "archive_command", own, sizeof(own));
-	if (json_text(json_object_get(run->cluster, "settings"),
-		"archive_command")[0] != '\0')
-		snprintf(own, sizeof(own), "%s",
-		    json_text(json_object_get(run->cluster, "settings"),
-			"archive_command"));
+	if (shared[0] != '\0')
+		snprintf(own, sizeof(own), "%s", shared);
 	postgres_user_value(&run->pg, "archive_library", "", library,
 	    sizeof(library));
 	found = backup_preview_json(&(struct backup_preview){ .nodes = nodes,
@@ -401,11 +398,9 @@ verb_look(struct backup_run *run)
 	    .backups = (json_int_t)catalog.count,
 	    .archive_command = own,
 	    .archive_library = library });
-	json_decref(nodes);
 	json_object_update_new(found,
 	    retention_predict(&catalog.repo.spec, json_array_get(info, 0),
 		clock_wall_us() / SECOND_US));
-	json_decref(info);
 	return found;
 }
 
@@ -429,7 +424,8 @@ verb_create(struct backup_run *run)
 json_t *
 verb_unused(struct backup_run *run)
 {
-	json_t *data = json_object(), *info = NULL;
+	json_auto_t *data = json_object();
+	json_auto_t *info = NULL;
 	const char *cluster = run->conf.cluster;
 	char version[VERSION_SIZE];
 	struct pgbackrest repo;
@@ -444,20 +440,17 @@ verb_unused(struct backup_run *run)
 		    check_directory(run, path, data) :
 		    run_fail_hint(run, "Mount or create the directory.",
 			"could not access \"%s\": %s", path, strerror(errno));
-	if (result == 0 && (info = pgbackrest_info(&repo)) == NULL)
-		result = -1;
-	if (result == 0 &&
-	    (json_find(info, "name", cluster) != NULL ||
-		(repo.place.kind != LOCATION_STORE &&
-		    entry_exists(PATH_JOIN(path, "archive"), cluster))))
-		result = run_fail_hint(run,
-		    "To restore that cluster, run failoverctl init "
-		    "--from-repository REPOSITORY on one data node; the other "
-		    "peers then join. For a new cluster, choose another "
-		    "location.",
-		    "%s already holds backups or WAL of cluster \"%s\"",
-		    repo.spec.place, cluster);
-	json_decref(info);
-	json_decref(data);
-	return result == 0 ? json_object() : NULL;
+	if (result != 0 || (info = pgbackrest_info(&repo)) == NULL)
+		return NULL;
+	if (json_find(info, "name", cluster) == NULL &&
+	    (repo.place.kind == LOCATION_STORE ||
+		!entry_exists(PATH_JOIN(path, "archive"), cluster)))
+		return json_object();
+	run_fail_hint(run,
+	    "To restore that cluster, run failoverctl init --from-repository "
+	    "REPOSITORY on one data node; the other peers then join. For a new "
+	    "cluster, choose another location.",
+	    "%s already holds backups or WAL of cluster \"%s\"",
+	    repo.spec.place, cluster);
+	return NULL;
 }

@@ -42,15 +42,6 @@ ask_query(struct restored_copy *copy, const struct repository_spec *spec)
 	return 0;
 }
 
-static int
-examine(struct restored_copy *copy, const struct repository_spec *spec,
-    const char **how)
-{
-	if (copy_check_data(copy, how) != 0)
-		return -1;
-	return spec->query[0] != '\0' ? ask_query(copy, spec) : 0;
-}
-
 /*
  * Checks the free space, after removing any leftovers of an interrupted test.
  */
@@ -77,18 +68,16 @@ check_gap(struct catalog *catalog, const json_t *plan)
 {
 	const char *missing = restore_plan_read(plan).missing_wal;
 	struct backup_run *run = catalog->repo.run;
-	json_t *again;
-	bool stays;
+	json_auto_t *again = NULL;
 
 	if (missing[0] == '\0')
 		return 0;
 	if (catalog_read(catalog) != 0 ||
 	    (again = plan_restore(catalog, NULL, false)) == NULL)
 		return -1;
-	stays = strcmp(restore_plan_read(again).missing_wal, missing) == 0;
-	json_decref(again);
-	return !stays ? 0 :
-			fail(run->errmsg,
+	if (strcmp(restore_plan_read(again).missing_wal, missing) != 0)
+		return 0;
+	return fail(run->errmsg,
 			    MISSING_WAL_FORMAT
 			    "; take a backup with \"failoverctl "
 			    "backup\"",
@@ -120,7 +109,9 @@ verb_test(struct backup_run *run)
 	    copy_create(&copy, MARKER_RESTORE_TEST, dir,
 		restore_plan_read(plan).bytes) == 0 &&
 	    copy_restore(&copy, &catalog.repo, plan) == 0 &&
-	    examine(&copy, &catalog.repo.spec, &how) == 0 &&
+	    copy_check_data(&copy, &how) == 0 &&
+	    (catalog.repo.spec.query[0] == '\0' ||
+		ask_query(&copy, &catalog.repo.spec) == 0) &&
 	    check_gap(&catalog, plan) == 0) {
 		snprintf(text, sizeof(text),
 		    "%s restored on %s and checked with %s%s",

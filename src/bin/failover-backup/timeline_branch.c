@@ -11,14 +11,11 @@
 #include "owner.h"
 #include "wal_scan.h"
 
-static bool
-has_history(const struct catalog *catalog, uint32_t timeline)
+bool
+catalog_has_file(const struct catalog *catalog, struct wal_range file)
 {
-	size_t i;
-
-	for (i = 0; i < catalog->segments.count; i++)
-		if (wal_range_has(catalog->segments.ranges[i],
-			wal_history(timeline)))
+	for (size_t i = 0; i < catalog->segments.count; i++)
+		if (wal_range_has(catalog->segments.ranges[i], file))
 			return true;
 	return false;
 }
@@ -29,7 +26,7 @@ branch_read(struct timeline_branch *branch, uint32_t timeline)
 	struct catalog *catalog = branch->catalog;
 	char name[WAL_NAME_MAX], *text = NULL;
 
-	if (has_history(catalog, timeline)) {
+	if (catalog_has_file(catalog, wal_history(timeline))) {
 		text = pgbackrest_read(&catalog->repo, catalog->directory,
 		    wal_name(wal_history(timeline),
 			catalog->segments.segment_bytes, name));
@@ -70,8 +67,8 @@ branch_previous(struct timeline_branch *branch)
 	    branch_read(branch, branch->end.left);
 }
 
-static lsn_t
-reach_of(const struct timeline_branch *branch, const struct backup *backup)
+lsn_t
+branch_reach(const struct timeline_branch *branch, const struct backup *backup)
 {
 	return lineage_reach(&branch->lineage, &branch->catalog->segments,
 	    backup->start);
@@ -83,7 +80,7 @@ branch_can_use(const struct timeline_branch *branch,
 {
 	return (lineage_has(&branch->lineage, backup->timeline, backup->stop) ||
 		   RULE_OFF("backup-of-line")) &&
-	    reach_of(branch, backup).value >= backup->stop.value;
+	    branch_reach(branch, backup).value >= backup->stop.value;
 }
 
 const struct backup *
@@ -98,7 +95,7 @@ branch_backup_for_standby(const struct timeline_branch *branch, lsn_t needed)
 
 		if ((!backup->damaged || RULE_OFF("standby-sound-backup")) &&
 		    branch_can_use(branch, backup) &&
-		    (reach_of(branch, backup).value >= end.value ||
+		    (branch_reach(branch, backup).value >= end.value ||
 			RULE_OFF("standby-has-wal")))
 			return backup;
 	}
@@ -118,10 +115,10 @@ branch_next_window(const struct timeline_branch *branch,
 		if (!branch_can_use(branch, &all[i]))
 			continue;
 		if (window->first != NULL &&
-		    reach_of(branch, &all[i]).value != window->reach.value)
+		    branch_reach(branch, &all[i]).value != window->reach.value)
 			break;
 		window->first = &all[i];
-		window->reach = reach_of(branch, &all[i]);
+		window->reach = branch_reach(branch, &all[i]);
 	}
 	return window->first != NULL;
 }

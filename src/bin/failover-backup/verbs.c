@@ -122,18 +122,15 @@ carry_out(struct backup_run *run, bool for_member)
 json_t *
 verbs_answer(struct backup_run *run)
 {
-	struct backup_reply reply = { .data = carry_out(run,
-					  run->caller != NULL) };
-	json_t *answer;
+	json_auto_t *data = carry_out(run, run->caller != NULL);
+	struct backup_reply reply = { .data = data };
 
 	if (reply.data == NULL) {
 		reply.error = run->errmsg;
 		reply.hint = run->hint;
 		reply.nearest_us = run->nearest_us;
 	}
-	answer = backup_reply_json(&reply);
-	json_decref(reply.data);
-	return answer;
+	return backup_reply_json(&reply);
 }
 
 json_t *

@@ -6,7 +6,6 @@
  * archived in place of the last commit time, and `backup list` says so.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "lib/path.h"
@@ -20,30 +19,6 @@ branch_can_measure(const struct backup_run *run)
 	    0;
 }
 
-static int
-find_archive_time(struct catalog *catalog, const char *wal, int64_t *at_us)
-{
-	const char *dir = PATH_FORMAT("archive/%s/%s/%.16s",
-	    catalog->repo.spec.stanza, catalog->directory, wal);
-	const char *const argv[] = { PGBACKREST, catalog->repo.config,
-		"repo-ls", "--output=json", PATH_FORMAT("--filter=^%s-", wal),
-		dir, NULL };
-	const char *name;
-	char *output = NULL;
-	json_t *files = NULL, *file;
-	int status;
-
-	status = program_run(catalog->repo.run, argv, &output);
-	if (status == 0)
-		files = json_loads(output, 0, NULL);
-	json_object_foreach(files, name, file)
-		if (json_number_of(file, "time") * SECOND_US > *at_us)
-			*at_us = json_number_of(file, "time") * SECOND_US;
-	json_decref(files);
-	free(output);
-	return status == 0 ? 0 : -1;
-}
-
 int
 branch_measure_or_estimate(const struct timeline_branch *branch,
     struct recovery_window *window)
@@ -52,6 +27,7 @@ branch_measure_or_estimate(const struct timeline_branch *branch,
 	const int64_t begin_us = branch->lineage.turn.at_us;
 	const lsn_t last = { window->reach.value - bytes };
 	char name[WAL_NAME_MAX];
+	int64_t written_us;
 
 	if (branch_can_measure(branch->catalog->repo.run) &&
 	    !catalog_is_of_other_version(branch->catalog))
@@ -59,12 +35,13 @@ branch_measure_or_estimate(const struct timeline_branch *branch,
 	window->from_us = window->first->ready_us > begin_us ?
 	    window->first->ready_us :
 	    begin_us;
-	window->to_us = window->from_us;
-	if (find_archive_time(branch->catalog,
-		wal_name(lineage_file(&branch->lineage, last, bytes), bytes,
-		    name),
-		&window->to_us) != 0)
+	written_us = pgbackrest_written_us(&branch->catalog->repo,
+	    branch->catalog->directory,
+	    wal_name(lineage_file(&branch->lineage, last, bytes), bytes, name));
+	if (written_us < 0)
 		return -1;
+	window->to_us = written_us > window->from_us ? written_us :
+						       window->from_us;
 	/*
 	 * An accepted restore ended this branch after all its WAL was archived.
 	 */
