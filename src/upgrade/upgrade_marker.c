@@ -5,9 +5,9 @@
  */
 #include "upgrade/upgrade_marker.h"
 
-#include <stdlib.h>
 #include <string.h>
 
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/json_fields.h"
@@ -55,8 +55,9 @@ upgrade_marker_read(const char *state_dir, struct upgrade_marker *marker,
     char *errmsg)
 {
 	const char *path = MARKER_PATH(state_dir, MARKER_UPGRADE);
-	char why[ERRMSG_MAX], *text;
-	json_t *object;
+	SCOPED_FREE char *text = NULL;
+	json_auto_t *object = NULL;
+	char why[ERRMSG_MAX];
 	int result;
 
 	memset(marker, 0, sizeof(*marker));
@@ -65,10 +66,8 @@ upgrade_marker_read(const char *state_dir, struct upgrade_marker *marker,
 		return result < 0 ? -1 : 0;
 	object = json_loads(text, 0, NULL);
 	if (parse(object, marker, why) != 0)
-		result = fail(errmsg, "file \"%s\" is damaged: %s", path, why);
-	json_decref(object);
-	free(text);
-	return result;
+		return fail(errmsg, "file \"%s\" is damaged: %s", path, why);
+	return 0;
 }
 
 int
@@ -77,8 +76,7 @@ upgrade_marker_write(const char *state_dir, const struct upgrade_marker *marker,
 {
 	json_t *object = json_fields_write(marker_fields, marker, 0,
 	    json_object());
-	char *text;
-	int result = -1;
+	SCOPED_FREE char *text = NULL;
 
 	json_object_set_new(object, "phase",
 	    json_string(phase_names[marker->phase]));
@@ -88,11 +86,8 @@ upgrade_marker_write(const char *state_dir, const struct upgrade_marker *marker,
 	    json_fields_write(side_fields, &marker->to, 0, json_object()));
 	text = json_line(object);
 	if (text == NULL)
-		fail(errmsg, "out of memory");
-	else
-		result = marker_write(state_dir, MARKER_UPGRADE, text, errmsg);
-	free(text);
-	return result;
+		return fail(errmsg, "out of memory");
+	return marker_write(state_dir, MARKER_UPGRADE, text, errmsg);
 }
 
 int

@@ -7,13 +7,13 @@
  */
 #include "upgrade/upgrade_request.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "configuration/configuration.h"
 #include "core/shorten.h"
 #include "core/state.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/json_fields.h"
 #include "lib/json_text.h"
@@ -114,8 +114,7 @@ upgrade_request_start(uv_loop_t *loop, const char *program,
 	const char *const argv[] = { program, NULL };
 	json_t *object = json_fields_write(request_fields, request, 0,
 	    json_object());
-	struct child *child = NULL;
-	char *line;
+	SCOPED_FREE char *line = NULL;
 
 	json_object_set_new(object, "work",
 	    json_string(upgrade_work_name(request->work)));
@@ -128,10 +127,8 @@ upgrade_request_start(uv_loop_t *loop, const char *program,
 	spec.argv = argv;
 	spec.env = (const char *const *)environ;
 	spec.stdin_text = line;
-	if (line == NULL)
-		fail(errmsg, "out of memory");
-	else
-		child = child_start(loop, &spec, errmsg);
-	free(line);
-	return child;
+	if (line != NULL)
+		return child_start(loop, &spec, errmsg);
+	fail(errmsg, "out of memory");
+	return NULL;
 }

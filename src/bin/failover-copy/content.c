@@ -237,10 +237,8 @@ compare_large(struct copy *copy, struct entry *entry, char *errmsg)
 		rc = content_mark(entry, file.end, UINT64_MAX, PAGE_FROM_SOURCE,
 		    errmsg);
 	}
-	if (file.like_fd >= 0)
-		close(file.like_fd);
-	if (file.here_fd >= 0)
-		close(file.here_fd);
+	file_close(file.like_fd);
+	file_close(file.here_fd);
 	return rc;
 }
 
@@ -254,8 +252,7 @@ is_same_here(const struct copy *copy, const struct entry *entry,
 	const int fd = open_in(copy->data_dir, entry);
 	const size_t len = read_at(fd, bytes, entry->size, 0);
 
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	return len == entry->size && has_hash(bytes, len, hash);
 }
 

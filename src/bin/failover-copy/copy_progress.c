@@ -7,7 +7,6 @@
 #include "copy.h"
 
 #include <stdio.h>
-#include <time.h>
 
 #include "lib/clock.h"
 #include "lib/progress.h"
@@ -52,13 +51,10 @@ copy_count_sent(struct copy *copy, uint64_t bytes)
 		const int64_t ahead_ms = (int64_t)(copy->sent * 1000 / 1024 /
 					     copy->rate_kb) -
 		    (clock_now_ms() - copy->begun_ms);
-		const struct timespec pause = { 0,
-			(ahead_ms < REPORT_MS ? ahead_ms : REPORT_MS) *
-			    1000000 };
 
 		if (ahead_ms <= 0)
 			return;
-		nanosleep(&pause, NULL);
+		clock_pause_ms(ahead_ms < REPORT_MS ? ahead_ms : REPORT_MS);
 		copy_advance(copy, 0);
 	}
 }

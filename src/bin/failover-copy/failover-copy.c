@@ -17,6 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/stop_point.h"
@@ -69,8 +70,7 @@ copy_write_file(const struct copy *copy, const char *relative,
 	    COPY_FILE_MODE);
 	if (fd < 0 || file_write_all(fd, bytes, len) != 0)
 		rc = file_fail(errmsg, "write file", path);
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	return rc;
 }
 
@@ -336,11 +336,11 @@ static char *
 mapping(const char *from, const char *to)
 {
 	const char *const parts[] = { from, to };
-	char *text = malloc(2 * (strlen(from) + strlen(to)) + 2), *out = text;
+	char *text = allocate(2 * (strlen(from) + strlen(to)) + 2), *out = text;
 	const char *p;
 	int i;
 
-	for (i = 0; text != NULL && i < 2; i++) {
+	for (i = 0; i < 2; i++) {
 		for (p = parts[i]; *p != '\0'; p++) {
 			if (*p == '=')
 				*out++ = '\\';
@@ -372,9 +372,7 @@ execute_basebackup(struct copy *copy, char **words, int count, char *errmsg)
 		if (places_find(copy->places, PQgetvalue(res, i, 0), path) &&
 		    strcmp(path, PQgetvalue(res, i, 1)) != 0) {
 			argv[count++] = "-T";
-			argv[count] = mapping(PQgetvalue(res, i, 1), path);
-			if (argv[count++] == NULL)
-				return fail(errmsg, "out of memory");
+			argv[count++] = mapping(PQgetvalue(res, i, 1), path);
 		}
 	if (places_find(copy->places, PLACES_WAL, path)) {
 		argv[count++] = "--waldir";

@@ -231,8 +231,7 @@ copy_from_like(struct fetcher *f, struct file_part part, char *errmsg)
 	fd = open(PATH_JOIN(f->copy->like, part.entry->path),
 	    O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	got = fd >= 0 ? pread(fd, bytes, part.len, (off_t)part.at) : -1;
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	if (got != (ssize_t)part.len)
 		return add_part(f, part, errmsg);
 	return write_part(f, part.entry, bytes, part.len, part.at, errmsg);

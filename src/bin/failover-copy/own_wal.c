@@ -72,16 +72,15 @@ own_wal_open(const struct rewind *rewind, lsn_t lsn)
 	const struct copy *copy = rewind->copy;
 	const struct wal_range file = timeline_history_file(&rewind->history,
 	    lsn, copy->segment_bytes);
-	char directory[PATH_BUFFER_SIZE], name[WAL_NAME_MAX];
-	int fd;
+	const char *directory = PATH_JOIN(copy->data_dir, RESTORED);
+	char name[WAL_NAME_MAX];
+	int fd = wal_open_segment(PATH_JOIN(copy->data_dir, "pg_wal"), file,
+	    "");
 
-	path_format(directory, "%s/%s", copy->data_dir, "pg_wal");
-	fd = wal_open_segment(directory, file, "");
 	/* PostgreSQL removes only segments from before its last checkpoint. */
 	if (fd >= 0 || rewind->restore_command[0] == '\0' ||
 	    file.to.value > rewind->own.checkpoint.redo.value)
 		return fd;
-	path_format(directory, "%s/%s", copy->data_dir, RESTORED);
 	fd = wal_open_segment(directory, file, "");
 	if (fd >= 0)
 		return fd;
@@ -105,8 +104,7 @@ own_wal_is_begun(const struct rewind *rewind, lsn_t lsn)
 {
 	const int fd = open_begun(rewind, lsn);
 
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	return fd >= 0;
 }
 
@@ -127,8 +125,7 @@ own_wal_keep_restored(const struct rewind *rewind, char *errmsg)
 			copy->common_end))
 			return 0;
 		wal_name(file, copy->segment_bytes, name);
-		path_format(relative, RESTORED "/%s", name);
-		path_format(from, "%s/%s", copy->data_dir, relative);
+		path_format(from, "%s/" RESTORED "/%s", copy->data_dir, name);
 		path_format(relative, "pg_wal/%s", name);
 		stage_path(copy->data_dir, relative, to);
 		if (rename(from, to) == 0)

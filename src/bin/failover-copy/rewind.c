@@ -339,8 +339,7 @@ stage_wal(struct rewind *rewind, lsn_t end, char *errmsg)
 		const int fd = own_wal_open(rewind, copy->common_end);
 
 		rc = wal_begin_segment(copy, fd, copy->common_end, errmsg);
-		if (fd >= 0)
-			close(fd);
+		file_close(fd);
 	}
 	return rc != 0 || own_wal_keep_restored(rewind, errmsg) != 0 ?
 	    -1 :

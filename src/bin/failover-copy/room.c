@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 
@@ -113,9 +114,7 @@ room_check(const struct copy *copy, bool with_files, uint64_t wal_bytes,
 
 	for (size_t i = 0; i < copy->count; i++)
 		most += copy->entries[i].location != NULL;
-	needs.disks = calloc(most, sizeof(*needs.disks));
-	if (needs.disks == NULL)
-		return fail(errmsg, "out of memory");
+	needs.disks = allocate(most * sizeof(*needs.disks));
 	disk_of(&needs, "")->bytes = wal_bytes;
 	wal = disk_of(&needs, "pg_wal");
 	wal->bytes = wal_bytes;

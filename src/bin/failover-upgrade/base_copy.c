@@ -59,13 +59,13 @@ static int
 copy_file(struct base_copy *copy, const char *relative, off_t size)
 {
 	const bool sparse = stays_sparse(copy, relative, size);
-	char from[PATH_BUFFER_SIZE];
+	const char *from = PATH_JOIN(copy->run->pg.data_dir, relative);
 	int in, out, result;
 
 	copy->bytes += sparse ? 0 : (uint64_t)size;
 	if (copy->measuring)
 		return 0;
-	in = open(path_format(from, "%s/%s", copy->run->pg.data_dir, relative),
+	in = open(from,
 	    O_RDONLY | O_CLOEXEC);
 	if (in < 0)
 		return errno == ENOENT ?
@@ -79,8 +79,7 @@ copy_file(struct base_copy *copy, const char *relative, off_t size)
 	if (result != 0)
 		file_fail(copy->run->errmsg, "copy file", from);
 	(void)close(in);
-	if (out >= 0)
-		(void)close(out);
+	file_close(out);
 	return result;
 }
 
@@ -96,10 +95,9 @@ is_left_out(const char *relative, const char *name)
 		"tablespace_map", "standby.signal", "recovery.signal",
 		STAGE_NAME, CONTROL };
 
-	if (text_starts_with_any(relative, prefixes, COUNT_OF(prefixes)))
-		return true;
-	return strncmp(name, "pgsql_tmp", 9) == 0 ||
-	    strncmp(name, "pg_internal.init", 16) == 0;
+	return text_starts_with_any(relative, prefixes, COUNT_OF(prefixes)) ||
+	    text_starts(name, "pgsql_tmp") ||
+	    text_starts(name, "pg_internal.init");
 }
 
 /* A tablespace may also hold the directory of another version's cluster. */
@@ -213,7 +211,7 @@ copy_wal(struct base_copy *copy)
 
 /* Ends the backup, and copies its label and its WAL. */
 static int
-finish(struct base_copy *copy, PGconn *conn, uint32_t segment_bytes)
+finish(struct base_copy *copy, PGconn *conn)
 {
 	struct upgrade_run *run = copy->run;
 	PGresult *end = sql_query(conn,
@@ -233,7 +231,6 @@ finish(struct base_copy *copy, PGconn *conn, uint32_t segment_bytes)
 					     "backup_label"),
 		    PQgetvalue(end, 0, 0), run->errmsg);
 	PQclear(end);
-	copy->segment_bytes = segment_bytes;
 	if (result != 0 ||
 	    path_make(run,
 		PATH_JOIN(copy->pair->old.data_dir, "pg_wal/archive_status")) !=
@@ -282,21 +279,21 @@ int
 base_copy_take(struct upgrade_run *run, PGconn *conn,
     const struct cluster_pair *pair, bool sparse)
 {
-	struct base_copy copy = {
-		.run = run, .pair = pair, .sparse = json_object()
-	};
+	json_auto_t *relations = json_object();
+	struct base_copy copy = { .run = run,
+		.pair = pair,
+		.sparse = relations };
 	struct postgres_control control;
-	int result = -1;
 
 	/* A standby's pg_control says where its backup ends, so it comes last. */
-	if (postgres_read_control(&run->pg, &control, run->errmsg) == 0 &&
-	    host_files_read_rule(&run->pg, &copy.rule, run->errmsg) == 0 &&
-	    begin(&copy, conn, sparse) == 0 && check_room(&copy) == 0 &&
-	    path_make(run, pair->old.data_dir) == 0 &&
-	    make_directory(&copy, "pg_stat_tmp", false) == 0 &&
-	    copy_directory(&copy, run->pg.data_dir) == 0 &&
-	    copy_file(&copy, CONTROL, 0) == 0)
-		result = finish(&copy, conn, (uint32_t)control.segment_bytes);
-	json_decref(copy.sparse);
-	return result;
+	if (postgres_read_control(&run->pg, &control, run->errmsg) != 0 ||
+	    host_files_read_rule(&run->pg, &copy.rule, run->errmsg) != 0 ||
+	    begin(&copy, conn, sparse) != 0 || check_room(&copy) != 0 ||
+	    path_make(run, pair->old.data_dir) != 0 ||
+	    make_directory(&copy, "pg_stat_tmp", false) != 0 ||
+	    copy_directory(&copy, run->pg.data_dir) != 0 ||
+	    copy_file(&copy, CONTROL, 0) != 0)
+		return -1;
+	copy.segment_bytes = (uint32_t)control.segment_bytes;
+	return finish(&copy, conn);
 }

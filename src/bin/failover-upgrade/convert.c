@@ -242,7 +242,6 @@ run_timed(struct upgrade_run *run, const struct cluster_pair *pair)
 int
 work_convert(struct upgrade_run *run)
 {
-	char stamp[PATH_BUFFER_SIZE];
 	struct cluster_pair pair;
 
 	if (cluster_pair_of_node(run, &pair) != 0 ||
@@ -250,13 +249,12 @@ work_convert(struct upgrade_run *run)
 	    leftovers_stop(run, &pair) != 0 ||
 	    file_read_text(PATH_JOIN(pair.dir, SUPERUSER_NAME), pair.superuser,
 		sizeof(pair.superuser), run->errmsg) != 0 ||
-	    file_replace_unsynced(path_format(stamp, "%s/%s", pair.dir,
-				      "stopped"),
+	    file_replace_unsynced(PATH_JOIN(pair.dir, STOPPED_NAME),
 		"", 0600, run->errmsg) != 0 ||
 	    marker_advance(run, UPGRADING_CONVERTING) != 0 ||
 	    settings_read(run, pair.dir) != 0 || run->obstacles > 0 ||
 	    run_timed(run, &pair) != 0 || collations_restore(run, &pair) != 0 ||
-	    file_list_write(run, &pair, stamp) != 0 ||
+	    file_list_write(run, &pair) != 0 ||
 	    postgres_set_standby(&pair.new, true, run->errmsg) != 0 ||
 	    file_replace_unsynced(PATH_JOIN(pair.new.data_dir,
 				      "postgresql.auto.conf"),

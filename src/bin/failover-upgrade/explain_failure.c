@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/reason.h"
 #include "upgrade_run.h"
@@ -89,12 +90,10 @@ int
 failure_describe(struct upgrade_run *run, const struct cluster_pair *pair)
 {
 	char message[ERRMSG_MAX] = "pg_upgrade failed: ";
-	char *log = programs_read_log(PATH_JOIN(pair->dir, "pg_upgrade.log"));
+	SCOPED_FREE char *log = programs_read_log(PATH_JOIN(pair->dir, "pg_upgrade.log"));
 
-	if (log == NULL || log[0] == '\0') {
-		free(log);
+	if (log == NULL || log[0] == '\0')
 		return -1;
-	}
 	if (!append_file(pair, "log/pg_upgrade_dump_*.log", RESTORE_ERROR,
 		message) &&
 	    (strstr(log, "postmaster") == NULL ||
@@ -104,7 +103,6 @@ failure_describe(struct upgrade_run *run, const struct cluster_pair *pair)
 		if (!append_file(pair, "*.txt", "", message))
 			(void)append_file(pair, "log/*.log", "error:", message);
 	}
-	free(log);
 	while (message[strlen(message) - 1] == ' ')
 		message[strlen(message) - 1] = '\0';
 	return fail(run->errmsg, "%s", message);
@@ -195,7 +193,8 @@ report_errors(struct upgrade_run *run, char *log)
 static unsigned
 report_objects(struct upgrade_run *run, struct cluster_pair *pair)
 {
-	char dump[PATH_BUFFER_SIZE], log[PATH_BUFFER_SIZE], *text;
+	char dump[PATH_BUFFER_SIZE], log[PATH_BUFFER_SIZE];
+	SCOPED_FREE char *text = NULL;
 	const char *const dumping[] = { "pg_dumpall", "--schema-only",
 		"--clean", "--if-exists", "--no-tablespaces",
 		"--no-subscriptions", "--no-role-passwords", "-h",
@@ -205,7 +204,6 @@ report_objects(struct upgrade_run *run, struct cluster_pair *pair)
 	const char *const loading[] = { "psql", "-Xq", "-h", pair->socket_dir,
 		"-p", REHEARSAL_PORT, "-U", pair->superuser, "-d", "postgres",
 		"-f", dump, NULL };
-	unsigned count;
 
 	path_format(log, "%s/%s", pair->dir, "schema.log");
 	if (leftovers_stop(run, pair) != 0 ||
@@ -218,9 +216,7 @@ report_objects(struct upgrade_run *run, struct cluster_pair *pair)
 	    programs_run(run, pair->new.bin_dir, loading, log) != 0)
 		return 0;
 	text = programs_read_log(server_log(pair, &pair->new, log));
-	count = report_errors(run, text);
-	free(text);
-	return count;
+	return report_errors(run, text);
 }
 
 void

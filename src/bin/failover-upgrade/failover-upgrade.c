@@ -86,12 +86,11 @@ locate(struct upgrade_run *run)
 static int
 serve(struct upgrade_run *run)
 {
-	json_t *object = json_loadf(stdin, 0, NULL);
+	json_auto_t *object = json_loadf(stdin, 0, NULL);
 	const int read = upgrade_request_read(object, &run->request, &run->conf,
 	    run->errmsg);
 	const enum upgrade_work work = run->request.work;
 
-	json_decref(object);
 	if (read != 0 ||
 	    upgrade_marker_read(run->conf.state_dir, &run->marker,
 		run->errmsg) != 0 ||

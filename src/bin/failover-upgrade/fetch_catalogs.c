@@ -7,11 +7,11 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "lib/directory.h"
+#include "lib/file.h"
 #include "lib/stop_point.h"
 #include "postgres/control_file.h"
 #include "postgres/postgres_conninfo.h"
@@ -163,9 +163,8 @@ create_file(struct upgrade_run *run, const char *path, uint64_t size)
 		return file_fail(run->errmsg, "create file", path);
 	errno = size > 0 ? posix_fallocate(fd, 0, (off_t)size) : 0;
 	if (errno != 0) {
-		file_fail(run->errmsg, "create file", path);
-		(void)close(fd);
-		return -1;
+		file_close(fd);
+		return file_fail(run->errmsg, "create file", path);
 	}
 	return close(fd) == 0 ? 0 : file_fail(run->errmsg, "close file", path);
 }
@@ -264,7 +263,7 @@ write_part(struct fetch_catalogs *fetch, const PGresult *row)
 {
 	const char *relative = PQgetvalue(row, 0, 0);
 	const size_t len = (size_t)PQgetlength(row, 0, 2);
-	char path[PATH_BUFFER_SIZE];
+	const char *path = PATH_JOIN(fetch->pair.new.data_dir, relative);
 	uint64_t at;
 	int fd, result;
 
@@ -273,8 +272,7 @@ write_part(struct fetch_catalogs *fetch, const PGresult *row)
 		return fail(fetch->run->errmsg,
 		    "the primary has sent a file that it had not listed");
 	memcpy(&at, PQgetvalue(row, 0, 1), sizeof(at));
-	fd = open(path_format(path, "%s/%s", fetch->pair.new.data_dir,
-		      relative),
+	fd = open(path,
 	    O_WRONLY | O_CLOEXEC);
 	errno = fd >= 0 ? ENOSPC : errno;
 	result = fd >= 0 &&
@@ -282,8 +280,7 @@ write_part(struct fetch_catalogs *fetch, const PGresult *row)
 		    (ssize_t)len ?
 	    0 :
 	    file_fail(fetch->run->errmsg, "write file", path);
-	if (fd >= 0)
-		(void)close(fd);
+	file_close(fd);
 	return result;
 }
 

@@ -181,12 +181,12 @@ list_directory(struct file_list *list, const char *directory)
 }
 
 int
-file_list_write(struct upgrade_run *run, const struct cluster_pair *pair,
-    const char *stamp)
+file_list_write(struct upgrade_run *run, const struct cluster_pair *pair)
 {
 	const char *dir = pair->new.data_dir;
 	struct file_list list = { .run = run, .pair = pair };
-	char path[PATH_BUFFER_SIZE];
+	const char *stamp = PATH_JOIN(pair->dir, STOPPED_NAME);
+	const char *path = PATH_JOIN(dir, FILE_LIST_NAME);
 	struct postgres_control control;
 	struct stat st;
 	int result;
@@ -204,7 +204,7 @@ file_list_write(struct upgrade_run *run, const struct cluster_pair *pair,
 	(void)wal_name((struct wal_range){ control.timeline, control.redo_lsn,
 			   control.redo_lsn },
 	    (uint32_t)control.segment_bytes, list.wal);
-	list.out = fopen(path_format(path, "%s/%s", dir, FILE_LIST_NAME), "we");
+	list.out = fopen(path, "we");
 	if (list.out == NULL)
 		return file_fail(run->errmsg, "create", path);
 	result = file_load(PATH_JOIN(pair->dir, CATALOGS_NAME), &list.catalogs,
@@ -220,6 +220,6 @@ file_list_write(struct upgrade_run *run, const struct cluster_pair *pair,
 	 */
 	return result != 0 ?
 	    -1 :
-	    file_copy(path_format(path, "%s/%s", dir, "global/pg_control"),
+	    file_copy(PATH_JOIN(dir, "global/pg_control"),
 		PATH_JOIN(dir, CONTROL_COPY_NAME), run->errmsg);
 }

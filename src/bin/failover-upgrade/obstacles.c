@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "lib/allocate.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/stop_point.h"
@@ -53,23 +54,22 @@ check_pgbackrest(struct upgrade_run *run)
 static int
 check_archive_mode(struct upgrade_run *run, PGconn *conn)
 {
-	PGresult *mode;
+	char mode[8];
 
 	/* The first of the commands is archive_command. */
 	if (!run->request.is_primary ||
 	    run->request.work == UPGRADE_WORK_REHEARSE ||
 	    run->request.commands[0] == '\n')
 		return 0;
-	mode = sql_query(conn, "SHOW archive_mode", NULL, run->errmsg);
-	if (mode == NULL)
+	if (sql_value(conn, "SHOW archive_mode", NULL, mode, sizeof(mode),
+		run->errmsg) != 0)
 		return -1;
-	if (strcmp(PQgetvalue(mode, 0, 0), "off") == 0)
+	if (strcmp(mode, "off") == 0)
 		finding_obstacle(run,
 		    "Turn archive_mode on, and run failoverctl restart "
 		    "--rolling.",
 		    "the last WAL could not be archived, because archive_mode "
 		    "is off");
-	PQclear(mode);
 	return 0;
 }
 
@@ -159,14 +159,12 @@ sql_collations(PGconn *conn)
 
 /* Remembers the version that the indexes were built with. */
 static void
-remember_collation(void *arg, const char *database, const PGresult *rows,
+remember_collation(void *collations, const char *database, const PGresult *rows,
     int row)
 {
-	const struct visitor *visitor = arg;
-
 	(void)database;
 	if (!PQgetisnull(rows, row, 4))
-		json_object_set_new(visitor->collations,
+		json_object_set_new(collations,
 		    PQgetvalue(rows, row, 5),
 		    json_string(PQgetvalue(rows, row, 4)));
 }
@@ -175,20 +173,17 @@ int
 collations_note(struct upgrade_run *run, const struct cluster_pair *pair,
     PGconn *conn)
 {
-	struct visitor visitor = { run, json_object() };
-	char *text;
-	int result = session_each_database(run, conn, sql_collations(conn),
-	    remember_collation, &visitor);
+	json_auto_t *collations = json_object();
+	SCOPED_FREE char *text = NULL;
 
-	text = json_dumps(visitor.collations, 0);
-	if (result == 0)
-		result = text == NULL ?
-		    fail(run->errmsg, "out of memory") :
-		    file_write_text(PATH_JOIN(pair->dir, VERSIONS_NAME), text,
-			run->errmsg);
-	free(text);
-	json_decref(visitor.collations);
-	return result;
+	if (session_each_database(run, conn, sql_collations(conn),
+		remember_collation, collations) != 0)
+		return -1;
+	text = json_dumps(collations, 0);
+	if (text == NULL)
+		return fail(run->errmsg, "out of memory");
+	return file_write_text(PATH_JOIN(pair->dir, VERSIONS_NAME), text,
+	    run->errmsg);
 }
 
 static int
@@ -262,10 +257,10 @@ static void
 judge_subscription(void *arg, const char *database, const PGresult *rows,
     int row)
 {
-	const struct visitor *visitor = arg;
+	struct upgrade_run *run = arg;
 
-	if (visitor->run->pg.major < CARRIES_LOGICAL)
-		finding_obstacle(visitor->run,
+	if (run->pg.major < CARRIES_LOGICAL)
+		finding_obstacle(run,
 		    "Drop the subscription, and create it again after the "
 		    "upgrade.",
 		    "subscription %s of database %s would lose its tables, "
@@ -276,11 +271,9 @@ judge_subscription(void *arg, const char *database, const PGresult *rows,
 
 /* The transaction is rolled back in the copy, so that the dry run can go on. */
 static void
-judge_prepared(void *arg, const char *database, const PGresult *rows, int row)
+judge_prepared(void *run, const char *database, const PGresult *rows, int row)
 {
-	const struct visitor *visitor = arg;
-
-	finding_obstacle(visitor->run,
+	finding_obstacle(run,
 	    "End it with COMMIT PREPARED or ROLLBACK PREPARED.",
 	    "database %s has the prepared transaction %s", database,
 	    PQgetvalue(rows, row, 0));
@@ -289,19 +282,17 @@ judge_prepared(void *arg, const char *database, const PGresult *rows, int row)
 int
 obstacles_in_old(struct upgrade_run *run, PGconn *conn, json_t *collations)
 {
-	struct visitor visitor = { run, collations };
-
 	if (session_each_database(run, conn,
 		"SELECT quote_literal(gid) FROM pg_prepared_xacts "
 		"WHERE database = current_database()",
-		judge_prepared, &visitor) != 0 ||
+		judge_prepared, run) != 0 ||
 	    session_each_database(run, conn,
 		"SELECT subname FROM pg_subscription s JOIN pg_database d "
 		"ON d.oid = s.subdbid WHERE datname = current_database()",
-		judge_subscription, &visitor) != 0 ||
+		judge_subscription, run) != 0 ||
 	    (collations != NULL &&
 		session_each_database(run, conn, sql_collations(conn),
-		    remember_collation, &visitor) != 0))
+		    remember_collation, collations) != 0))
 		return -1;
 	return revoke_grants(run, conn);
 }

@@ -13,6 +13,7 @@
 
 #include "core/texts.h"
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "postgres/since_initdb.h"
@@ -268,7 +269,9 @@ update_conf(struct upgrade_run *run)
 {
 	static struct conf conf, edited;
 	const char *file = run->conf.file;
-	char trial[PATH_BUFFER_SIZE], original[PATH_BUFFER_SIZE], *text = NULL;
+	const char *trial = PATH_FORMAT("%s.upgrade", file);
+	const char *original = PATH_FORMAT("%s.before-upgrade", file);
+	SCOPED_FREE char *text = NULL;
 	int result = -1;
 
 	if (conf_store_data_dir(run->conf.state_dir, run->marker.to.data_dir,
@@ -277,8 +280,6 @@ update_conf(struct upgrade_run *run)
 		return -1;
 	if (has_paths(&conf, &run->marker.to))
 		return 0;
-	path_format(trial, "%s.upgrade", file);
-	path_format(original, "%s.before-upgrade", file);
 	if (edit_conf(run, &conf, trial) != 0 ||
 	    conf_load(&edited, trial, NULL, run->errmsg) != 0 ||
 	    !has_paths(&edited, &run->marker.to)) {
@@ -290,7 +291,6 @@ update_conf(struct upgrade_run *run)
 	if (file_load(trial, &text, run->errmsg) == 0)
 		result = file_replace(file, text, 0600, run->errmsg);
 	(void)unlink(trial);
-	free(text);
 	return result;
 }
 

@@ -106,11 +106,11 @@ claim_directory(struct upgrade_run *run, struct cluster_pair *pair)
 static void
 check_links(struct upgrade_run *run)
 {
-	char path[PATH_BUFFER_SIZE];
+	const char *path = PATH_JOIN(run->pg.data_dir, "base");
 	struct stat data, base;
 
 	if (stat(run->pg.data_dir, &data) == 0 &&
-	    stat(path_format(path, "%s/%s", run->pg.data_dir, "base"), &base) ==
+	    stat(path, &base) ==
 		0 &&
 	    data.st_dev != base.st_dev)
 		finding_obstacle(run,
@@ -163,11 +163,11 @@ static int
 recover(struct upgrade_run *run, const struct cluster_pair *pair,
     json_t *collations)
 {
-	char path[PATH_BUFFER_SIZE];
+	const char *path = PATH_JOIN(pair->old.data_dir, "pg_tblspc");
 	PGconn *conn = NULL;
 	int result;
 
-	if (chmod(path_format(path, "%s/%s", pair->old.data_dir, "pg_tblspc"),
+	if (chmod(path,
 		0500) != 0)
 		return file_fail(run->errmsg, "protect directory", path);
 	if (server_start(run, pair, &pair->old, SERVER_ISOLATED) == 0)
@@ -179,7 +179,7 @@ recover(struct upgrade_run *run, const struct cluster_pair *pair,
 	PQfinish(conn);
 	if (result != 0 || server_stop(run, &pair->old, false) != 0)
 		return -1;
-	return directory_clear(path_format(path, "%s/%s", pair->old.data_dir,
+	return directory_clear(PATH_JOIN(pair->old.data_dir,
 				   "pg_twophase"),
 	    "*", run->errmsg);
 }
@@ -223,31 +223,26 @@ static int
 upgrade_copy(struct upgrade_run *run, struct cluster_pair *pair,
     int64_t *upgrade_ms)
 {
-	json_t *collations = json_object();
-	char stamp[PATH_BUFFER_SIZE];
+	json_auto_t *collations = json_object();
 	int64_t begun_ms;
-	int result = -1;
 
 	if (recover(run, pair, collations) != 0 ||
-	    file_write_text(path_format(stamp, "%s/%s", pair->dir, "stopped"),
-		"", run->errmsg) != 0 ||
+	    file_write_text(PATH_JOIN(pair->dir, STOPPED_NAME), "",
+		run->errmsg) != 0 ||
 	    new_cluster_create(run, pair) != 0 ||
 	    try_configuration(run, pair) != 0)
-		goto out;
+		return -1;
 	begun_ms = clock_now_ms();
 	if (pg_upgrade_run(run, pair) != 0) {
 		failure_report(run, pair);
-		result = 0;
-		goto out;
+		return 0;
 	}
 	if (collations_restore(run, pair) != 0)
-		goto out;
+		return -1;
 	*upgrade_ms = clock_now_ms() - begun_ms;
-	if (file_list_write(run, pair, stamp) == 0)
-		result = inspect_result(run, pair, collations);
-out:
-	json_decref(collations);
-	return result;
+	if (file_list_write(run, pair) != 0)
+		return -1;
+	return inspect_result(run, pair, collations);
 }
 
 static int

@@ -44,8 +44,7 @@ leftovers_stop(struct upgrade_run *run, const struct cluster_pair *pair)
 	const int64_t until_ms = clock_now_ms() + LEFTOVER_MS;
 	const char *path = PATH_JOIN(pair->socket_dir, "lock");
 
-	if (run->lock_fd >= 0)
-		(void)close(run->lock_fd);
+	file_close(run->lock_fd);
 	run->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (run->lock_fd < 0)
 		return file_fail(run->errmsg, "open", path);
@@ -88,15 +87,13 @@ remove_cluster(struct upgrade_run *run, const char *version_pattern)
 int
 work_undo(struct upgrade_run *run)
 {
-	char control[PATH_BUFFER_SIZE], renamed[PATH_BUFFER_SIZE];
+	const char *control = PATH_JOIN(run->pg.data_dir, "global/pg_control");
+	const char *renamed = PATH_FORMAT("%s.old", control);
 	struct cluster_pair pair;
 
 	if (cluster_pair_of_node(run, &pair) != 0 ||
 	    leftovers_stop(run, &pair) != 0)
 		return -1;
-	path_format(control, "%s/%s", run->pg.data_dir, "global/pg_control");
-	path_format(renamed, "%s/%s", run->pg.data_dir,
-	    "global/pg_control.old");
 	if (access(control, F_OK) != 0 && access(renamed, F_OK) == 0 &&
 	    file_rename(renamed, control, run->errmsg) != 0)
 		return -1;

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/texts.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/stop_point.h"
@@ -71,7 +72,7 @@ move_cluster(struct upgrade_run *run, const char *from, const char *from_wal,
 	    move_database(from, to, run->errmsg) != 0 ||
 	    move_wal(from_wal, to_wal, run->errmsg) != 0)
 		return -1;
-	for (size_t i = 0; i < sizeof(directories) / sizeof(directories[0]);
+	for (size_t i = 0; i < COUNT_OF(directories);
 	     i++)
 		if (file_sync_directory(directories[i], run->errmsg) != 0)
 			return -1;
@@ -81,11 +82,10 @@ move_cluster(struct upgrade_run *run, const char *from, const char *from_wal,
 static int
 install_new_cluster(struct upgrade_run *run, const struct cluster_pair *pair)
 {
-	char wal[PATH_BUFFER_SIZE];
 	const char *incoming = PATH_JOIN(pair->dir, INCOMING_NAME);
-	char *data_dir = run->pg.data_dir;
+	const char *data_dir = run->pg.data_dir;
+	const char *wal = PATH_JOIN(data_dir, "pg_wal");
 
-	path_format(wal, "%s/%s", data_dir, "pg_wal");
 	if (access(incoming, F_OK) != 0) {
 		if (disable_old_cluster(run) != 0 ||
 		    move_cluster(run, data_dir, wal,

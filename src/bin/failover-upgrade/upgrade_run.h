@@ -27,6 +27,8 @@
 /* The list of the new cluster's files, and its pg_control, for the standbys. */
 #define FILE_LIST_NAME	  "failoverd.files"
 #define CONTROL_COPY_NAME "failoverd.control"
+/* This file of a pair is written when the old cluster has stopped. */
+#define STOPPED_NAME "stopped"
 
 struct upgrade_run {
 	struct upgrade_request request;
@@ -186,10 +188,9 @@ int file_list_note_catalogs(struct upgrade_run *run,
     const struct cluster_pair *pair, PGconn *conn);
 /*
  * Writes FILE_LIST_NAME and CONTROL_COPY_NAME into the new cluster.  Fails if a
- * linked file is newer than the file stamp.
+ * linked file is newer than STOPPED_NAME.
  */
-int file_list_write(struct upgrade_run *run, const struct cluster_pair *pair,
-    const char *stamp);
+int file_list_write(struct upgrade_run *run, const struct cluster_pair *pair);
 /* The name of one version's directory in a tablespace: PG_18_202506291. */
 const char *file_list_version_name(const struct upgrade_side *side,
     char name[32]);

@@ -51,8 +51,7 @@ print_refusal(const char *socket_path, const char *why)
 	fd = open(note, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd != -1 || errno != EEXIST)
 		complain("file not archived, PostgreSQL will retry: %s", why);
-	if (fd != -1)
-		close(fd);
+	file_close(fd);
 }
 
 json_t *
@@ -60,7 +59,7 @@ agent_ask(const char *socket_path, const char *cmd, json_t *args)
 {
 	struct agent_call call = { .socket = socket_path,
 		.timeout_ms = DEADLINE_MS };
-	json_t *answer = agent_call(&call, cmd, args);
+	json_auto_t *answer = agent_call(&call, cmd, args);
 	json_t *data = json_object_get(answer, "data");
 	const char *why = NULL;
 
@@ -74,9 +73,7 @@ agent_ask(const char *socket_path, const char *cmd, json_t *args)
 		    json_text(answer, "text") :
 		    "unexpected answer from the agent";
 	print_refusal(socket_path, why);
-	data = why == NULL ? json_incref(data) : NULL;
-	json_decref(answer);
-	return data;
+	return why == NULL ? json_incref(data) : NULL;
 }
 
 void
@@ -91,13 +88,10 @@ agent_tell(const char *socket_path, const char *cmd, json_t *args)
 int
 agent_check_lease(const char *socket_path)
 {
-	json_t *lease;
+	json_auto_t *lease = NULL;
 
 	if (getenv(OVERDUE_VARIABLE) != NULL)
 		return 0;
 	lease = agent_ask(socket_path, "lease", json_object());
-	if (lease == NULL)
-		return -1;
-	json_decref(lease);
-	return 0;
+	return lease != NULL ? 0 : -1;
 }

@@ -152,8 +152,7 @@ directory_push(const char *socket_path, const char *path,
 		    strerror(errno));
 	else
 		result = push(socket_path, directory, name, source);
-	if (directory != -1)
-		close(directory);
+	file_close(directory);
 	close(source);
 	return result;
 }
@@ -169,9 +168,7 @@ directory_compare(const char *source_path, const char *path)
 
 	if (likeness == LIKENESS_SAME && fsync(other) != 0)
 		likeness = LIKENESS_UNKNOWN;
-	if (source != -1)
-		close(source);
-	if (other != -1)
-		close(other);
+	file_close(source);
+	file_close(other);
 	return likeness;
 }

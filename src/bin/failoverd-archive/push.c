@@ -22,6 +22,7 @@
 #include "core/backup_outcome.h"
 #include "core/mutant.h"
 #include "core/shorten.h"
+#include "lib/allocate.h"
 #include "lib/child_process.h"
 #include "lib/conf.h"
 #include "lib/file.h"
@@ -43,15 +44,13 @@ struct outcome {
 static struct outcome
 run(const char *command)
 {
-	char *text = strdup(command), *output[2] = { NULL, NULL };
+	SCOPED_FREE char *text = allocate_text(command);
 	const char *const argv[] = { "/bin/sh", "-c", text, NULL };
-	struct outcome outcome = { .status = -1 };
-	char reason[ERRMSG_MAX] = "out of memory";
+	struct outcome outcome = { 0 };
+	char reason[ERRMSG_MAX] = "", *output[2];
 
-	if (text != NULL) {
-		pgbackrest_prepare(text);
-		outcome.status = child_capture(argv, output, reason);
-	}
+	pgbackrest_prepare(text);
+	outcome.status = child_capture(argv, output, reason);
 	if (outcome.status < 0) {
 		complain("could not run archive_command: %s", reason);
 		outcome.status = STATUS_NOT_RUN;
@@ -72,7 +71,6 @@ run(const char *command)
 	    outcome.messages.dropped ? outcome.messages.warning : reason);
 	free(output[0]);
 	free(output[1]);
-	free(text);
 	return outcome;
 }
 
@@ -143,13 +141,6 @@ lock_file(const char *path)
 	return fd;
 }
 
-static void
-unlock_file(int fd)
-{
-	if (fd != -1)
-		(void)close(fd);
-}
-
 /*
  * A segment without a header can never be replayed.  If the command refuses it, all
  * later WAL would pile up behind it for ever.  So it is left to the agent, which has
@@ -172,8 +163,8 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
     const char *command)
 {
 	struct outcome outcome, again;
-	json_t *file, *answer;
-	bool wanted, twice;
+	json_auto_t *file = NULL;
+	json_auto_t *answer = NULL;
 	struct stat st;
 
 	if (stat(path, &st) != 0) {
@@ -183,14 +174,10 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 	file = json_pack("{s:o,s:I}", "file", control_text(name), "bytes",
 	    (json_int_t)st.st_size);
 	answer = agent_ask(socket_path, "archive", json_incref(file));
-	wanted = !json_is_false(json_object_get(answer, "push"));
-	twice = json_flag(answer, "twice");
-	if (answer == NULL || !wanted) {
-		json_decref(answer);
-		json_decref(file);
-		return wanted ? 1 : 0;
-	}
-	json_decref(answer);
+	if (answer == NULL)
+		return 1;
+	if (json_is_false(json_object_get(answer, "push")))
+		return 0;
 	(void)setenv(SOCKET_VARIABLE, socket_path, 1);
 	outcome = push(path, command);
 	if (outcome.status != 0 && is_zeroed_segment(path, name)) {
@@ -208,14 +195,14 @@ ask_and_push(const char *socket_path, const char *path, const char *name,
 	if (outcome.status != 0 || outcome.messages.dropped)
 		json_object_set_new(file, "error",
 		    control_text(outcome.reason));
-	else if (twice) {
+	else if (json_flag(answer, "twice")) {
 		again = push(path, command);
 		json_object_set_new(file, "again",
 		    json_boolean(again.status == 0));
 		json_object_set_new(file, "command",
 		    json_integer((json_int_t)archived_text_mark(command)));
 	}
-	agent_tell(socket_path, "archived", file);
+	agent_tell(socket_path, "archived", json_incref(file));
 	/*
 	 * An exit status above 125 would make PostgreSQL's archiver exit
 	 * without counting a failure, so return 1 instead.
@@ -234,7 +221,7 @@ gate_push(const char *socket_path, const char *path, const char *name,
 	const int lock = lock_file(path);
 	const int status = ask_and_push(socket_path, path, name, command);
 
-	unlock_file(lock);
+	file_close(lock);
 	return status;
 }
 
@@ -260,7 +247,7 @@ gate_push_overdue(const char *data_dir, const char *path, const char *name,
 	}
 	lock = lock_file(path);
 	outcome = push(path, filled);
-	unlock_file(lock);
+	file_close(lock);
 	/*
 	 * PostgreSQL renames a WAL file before recycling it.  If the file is
 	 * gone, its contents may have changed during the copy.
