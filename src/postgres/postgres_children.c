@@ -23,6 +23,7 @@
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
+#include "postgres/postgres_terminate.h"
 
 #define SEGMENT_BYTES_DEFAULT (UINT64_C(16) << 20)
 /* A client is given this long to send its startup message during a shutdown. */
@@ -159,22 +160,26 @@ is_auxiliary(pid_t pid, const char *title, const char *name)
 typedef int walk_fn(const struct procfs_entry *entry, const char *title);
 
 static int
-visit_child(const struct procfs_entry *entry, walk_fn *visit)
+visit_child(const struct procfs_entry *entry, walk_fn *visit, bool ends)
 {
 	char title[512];
 	ssize_t len = read_proc(entry->pid, "cmdline", title, sizeof(title));
 	struct procfs_entry now;
+	int found;
 
 	if (len == 0 && procfs_read(entry->pid, &now) != 0)
 		len = -1;
 	if (len < 0)
 		return procfs_is_gone(errno) ? 0 : -1;
 	/* A zombie has no title. */
-	return len == 0 && now.state == 'Z' ? 0 : visit(entry, title);
+	found = len == 0 && now.state == 'Z' ? 0 : visit(entry, title);
+	if (ends && found > 0)
+		(void)postgres_terminate(entry->ppid, entry->pid);
+	return found;
 }
 
 static int
-walk_all(pid_t postmaster, walk_fn *visit)
+walk_all(pid_t postmaster, walk_fn *visit, bool ends)
 {
 	struct procfs_entry entry;
 	struct procfs_walk walk;
@@ -188,7 +193,7 @@ walk_all(pid_t postmaster, walk_fn *visit)
 			found = pid > 0 && procfs_is_gone(errno) ? 0 : -1;
 		else
 			found = entry.ppid == postmaster ?
-			    visit_child(&entry, visit) :
+			    visit_child(&entry, visit, ends) :
 			    0;
 		sum += found;
 	}
@@ -197,62 +202,56 @@ walk_all(pid_t postmaster, walk_fn *visit)
 }
 
 /*
- * Calls visit for every current child of the postmaster.  Returns the sum of
- * the results, or -1 on error.
+ * Calls visit for every current child of the postmaster.  With `ends`, each child
+ * with a positive result is terminated, and counts even if it has just exited.
+ * Returns the sum of the results, or -1 on error.
  */
 static int
-walk_children(pid_t postmaster, walk_fn *visit)
+walk_or_end(pid_t postmaster, walk_fn *visit, bool ends)
 {
 	struct procfs_entry entry = { .ppid = postmaster };
 	char list[PROCFS_LIST_MAX], *at = list;
 	int sum = 0, found = 0;
 
 	if (procfs_list_children(postmaster, list, sizeof(list)) != 0)
-		return walk_all(postmaster, visit);
+		return walk_all(postmaster, visit, ends);
 	while (found >= 0 && (entry.pid = (pid_t)strtol(at, &at, 10)) > 0) {
-		found = visit_child(&entry, visit);
+		found = visit_child(&entry, visit, ends);
 		sum += found;
 	}
 	return found < 0 ? -1 : sum;
 }
 
 static int
-visit_count(const struct procfs_entry *entry, const char *title)
+walk_children(pid_t postmaster, walk_fn *visit)
+{
+	return walk_or_end(postmaster, visit, false);
+}
+
+static int
+visit_walreceiver(const struct procfs_entry *entry, const char *title)
 {
 	return is_auxiliary(entry->pid, title, "walreceiver");
 }
 
-static int
-visit_terminate(const struct procfs_entry *entry, const char *title)
-{
-	const int found = visit_count(entry, title);
-
-	/* A walreceiver that has exited in the meantime is still counted. */
-	if (found > 0)
-		(void)procfs_signal_child(entry->pid, entry->ppid, SIGTERM);
-	return found;
-}
-
 /* After the shutdown checkpoint no session is left that could have this title. */
 static int
-visit_end_walsender(const struct procfs_entry *entry, const char *title)
+visit_walsender(const struct procfs_entry *entry, const char *title)
 {
-	if (title_rest(title, "walsender") == NULL)
-		return 0;
-	(void)procfs_signal_child(entry->pid, entry->ppid, SIGTERM);
-	return 1;
+	(void)entry;
+	return title_rest(title, "walsender") != NULL;
 }
 
 int
 postgres_end_walsenders(pid_t postmaster)
 {
-	return walk_children(postmaster, visit_end_walsender);
+	return walk_or_end(postmaster, visit_walsender, true);
 }
 
 int
 postgres_count_walreceivers(pid_t postmaster)
 {
-	return walk_children(postmaster, visit_count);
+	return walk_children(postmaster, visit_walreceiver);
 }
 
 /* Returns how many bytes a process has written to files and pipes. */
@@ -269,7 +268,7 @@ bytes_written(pid_t pid)
 static int
 visit_streaming(const struct procfs_entry *entry, const char *title)
 {
-	return visit_count(entry, title) &&
+	return visit_walreceiver(entry, title) &&
 	    bytes_written(entry->pid) >= WAL_HEADER_BYTES;
 }
 
@@ -282,7 +281,7 @@ postgres_is_streaming(pid_t postmaster)
 int
 postgres_terminate_walreceivers(pid_t postmaster, char *errmsg)
 {
-	int count = walk_children(postmaster, visit_terminate);
+	int count = walk_or_end(postmaster, visit_walreceiver, true);
 
 	if (count < 0)
 		fail(errmsg, "could not read /proc: %s", strerror(errno));
@@ -441,16 +440,15 @@ is_silent(pid_t pid)
 }
 
 static int
-visit_end_silent(const struct procfs_entry *entry, const char *title)
+visit_silent(const struct procfs_entry *entry, const char *title)
 {
-	return is_untitled(title) && is_silent(entry->pid) &&
-	    procfs_signal_child(entry->pid, entry->ppid, SIGTERM) == 0;
+	return is_untitled(title) && is_silent(entry->pid);
 }
 
 int
 postgres_end_silent_connections(pid_t postmaster)
 {
-	return walk_children(postmaster, visit_end_silent);
+	return walk_or_end(postmaster, visit_silent, true);
 }
 
 /* ---- sessions and locks ---- */
@@ -546,10 +544,6 @@ is_entitled(const char *title)
 	return false;
 }
 
-/*
- * Unlike a cancel, a termination cannot be caught, and it acknowledges no commit
- * that waits for a standby.
- */
 static int
 visit_suspect(const struct procfs_entry *entry, const char *title)
 {
@@ -568,8 +562,7 @@ visit_suspect(const struct procfs_entry *entry, const char *title)
 		return 0;
 	}
 	suspects->last = entry->pid;
-	return !suspects->terminates ||
-	    procfs_signal_child(entry->pid, entry->ppid, SIGTERM) == 0;
+	return 1;
 }
 
 int
@@ -577,7 +570,7 @@ postgres_find_suspects(pid_t postmaster, struct postgres_suspects *wanted)
 {
 	suspects = wanted;
 	update_listeners(postmaster);
-	return walk_children(postmaster, visit_suspect);
+	return walk_or_end(postmaster, visit_suspect, wanted->terminates);
 }
 
 void
@@ -679,10 +672,9 @@ postgres_is_restoring(pid_t postmaster)
 
 /* A login that waits for one catalog may hold a lock on another. */
 static int
-visit_end_reader(const struct procfs_entry *entry, const char *title)
+visit_reader(const struct procfs_entry *entry, const char *title)
 {
-	return (is_waiting_login(title) || may_hold_lock(entry, title)) &&
-	    procfs_signal_child(entry->pid, entry->ppid, SIGTERM) == 0;
+	return is_waiting_login(title) || may_hold_lock(entry, title);
 }
 
 bool
@@ -701,7 +693,7 @@ postgres_end_readers(pid_t postmaster)
 	if (!postgres_is_replay_asleep(postmaster))
 		return 0;
 	update_listeners(postmaster);
-	return walk_children(postmaster, visit_end_reader);
+	return walk_or_end(postmaster, visit_reader, true);
 }
 
 void
@@ -763,8 +755,7 @@ postgres_end_archiver(pid_t postmaster, bool quit)
 {
 	const int archiver = walk_children(postmaster, visit_archiver);
 
-	if (archiver <= 0 ||
-	    procfs_signal_child(archiver, postmaster, SIGTERM) != 0)
+	if (archiver <= 0 || !postgres_terminate(postmaster, archiver))
 		return false;
 	return walk_children(archiver, visit_kill) > 0 ||
 	    (quit && procfs_signal_child(archiver, postmaster, SIGQUIT) == 0);

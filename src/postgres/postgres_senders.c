@@ -9,7 +9,6 @@
  */
 #include "postgres/postgres_senders.h"
 
-#include <signal.h>
 #include <string.h>
 
 #include "core/texts.h"
@@ -17,6 +16,7 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"
+#include "postgres/postgres_terminate.h"
 
 /* most child processes examined in one call; the rest wait for the next call */
 #define SENDERS_MOST 256
@@ -109,8 +109,7 @@ postgres_end_blocking_senders(pid_t postmaster)
 		    sizeof(title));
 		if (postgres_sender_blocks_stop(title, most, &own) &&
 		    own.value == list.each[i].sent.value &&
-		    procfs_signal_child(list.each[i].pid, postmaster,
-			SIGTERM) == 0)
+		    postgres_terminate(postmaster, list.each[i].pid))
 			ended++;
 	}
 	return ended;

@@ -4,19 +4,18 @@
  * PostgreSQL takes the lock of a statement such as CREATE RULE before it checks the
  * permission, and the statement can be made to wait in between.  Any role can so
  * lock pg_authid for as long as it likes, also on the standbys, which replay the
- * lock.  The signal is sent from here, because pg_terminate_backend() needs that
+ * lock.  A signal ends the session, because pg_terminate_backend() needs that
  * catalog.  A lock that its role has a right to is only reported.
  */
 #include "probe_locks.h"
 
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/shorten.h"
-#include "guard/procfs.h"
 #include "lib/path.h"
 #include "postgres/postgres.h"
+#include "postgres/postgres_terminate.h"
 
 /* VACUUM FULL of an ordinary catalog takes far less. */
 #define LASTING_MS 5000
@@ -83,7 +82,7 @@ end_sessions(struct locks *locks, pid_t postmaster, char *pids, monotime_t now)
 	while ((pid = (pid_t)strtol(pids, &pids, 10)) > 0) {
 		if (!is_news)
 			postgres_describe_backend(pid, who, sizeof(who));
-		if (procfs_signal_child(pid, postmaster, SIGTERM) == 0 &&
+		if (postgres_terminate(postmaster, pid) &&
 		    !is_listed(locks->ended_pids, pid))
 			is_news = true;
 	}

@@ -9,7 +9,6 @@
 
 #include <ctype.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,10 +17,10 @@
 #include "core/report.h"
 #include "core/shorten.h"
 #include "core/texts.h"
-#include "guard/procfs.h"
 #include "lib/clock.h"
 #include "postgres/postgres_session.h"
 #include "postgres/postgres_agent_access.h"
+#include "postgres/postgres_terminate.h"
 
 /*
  * libpq looks for ~/.pgpass when it has no password, by way of NSS, which may
@@ -96,8 +95,7 @@ session_close(struct session *session)
 
 	/* A backend that waits for a lock does not notice that its client has gone. */
 	if (waiting > 0 && strcmp(PQuser(session->conn), AGENT_ROLE) == 0)
-		(void)procfs_signal_child(waiting, postmaster_of(session),
-		    SIGTERM);
+		(void)postgres_terminate(postmaster_of(session), waiting);
 	/* Before the descriptor goes: it may be another's at once. */
 	stop_polling(session);
 	PQclear(session->result);
