@@ -31,7 +31,7 @@ typedef uint32_t probe_upstream_fn(void *arg, const char *host,
 typedef void probe_done_fn(void *arg);
 
 /* pg must outlive the probe; it may be located anew meanwhile.  The process
- * must ignore SIGPIPE.  NULL: out of memory. */
+ * must ignore SIGPIPE. */
 struct probe *probe_new(uv_loop_t *loop, const struct postgres *pg,
 	    probe_member_fn *member, probe_done_fn *done, void *arg);
 /* Without it, report.upstream_id stays 0. */
@@ -61,8 +61,6 @@ bool	probe_is_from_files(const struct probe *probe);
 #define PROBE_LOCK_NOT_AVAILABLE	"55P03"
 /* Returns true, and the text of an event, once after the probe has ended sessions. */
 bool	probe_take_ended(struct probe *probe, char text[TEXT_MAX_LEN + 1]);
-/* Closes; no callback comes any more; the loop must run on.  NULL is legal. */
-void	probe_free(struct probe *probe);
 
 /*
  * Begins one look if none is under way; a look that is not answered within

@@ -24,7 +24,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "../../src/postgres/sql/probe_session.h"
+#include "../../src/postgres/sql/probe_internal.h"
 #include "guard/procfs.h"
 #include "lib/clock.h"
 #include "lib/child.h"
@@ -194,6 +194,27 @@ on_look(void *arg)
 	clock_gettime(CLOCK_BOOTTIME, &now);
 	probe_fill_report(server->probe, (monotime_t){ (int64_t)now.tv_sec *
 	    1000000000 + now.tv_nsec }, &server->report);
+}
+
+/* The agent keeps its probe for life, so only this test has to end one. */
+static void
+close_probe(struct probe *probe)
+{
+	/* The loop and a worker may still use it, so its memory stays. */
+	static struct probe *volatile closed[8];
+	static size_t count;
+
+	closed[count++ % (sizeof(closed) / sizeof(closed[0]))] = probe;
+	probe->look = LOOK_NONE;
+	probe->postmaster = 0;
+	probe->located = false;
+	session_close(&probe->session);
+	clients_forget(&probe->clients);
+	for (int i = 0; i < PROBE_LANES; i++) {
+		session_close(&probe->lanes[i].session);
+		uv_close((uv_handle_t *)&probe->lanes[i].timer, NULL);
+	}
+	uv_close((uv_handle_t *)&probe->timer, NULL);
 }
 
 static void
@@ -650,7 +671,7 @@ test_locks(void)
 
 	ok(sql_execute(holder, "BEGIN; LOCK pg_settings, pg_tablespace",
 	    errmsg) == 0, "a view and a catalog are locked");
-	probe_free(n1.probe);
+	close_probe(n1.probe);
 	n1.report.sample_age_ms = UINT32_MAX;
 	new_probe(&n1);
 	ok(until(is_answered(&n1)), "a new probe is answered all the same");
@@ -828,7 +849,7 @@ test_hang(void)
 	is_int(postgres_read_activity(n1.pid, &cpu[1], &switches[1]), 0,
 	    "its activity");
 	ok(cpu[0] == cpu[1] && switches[0] == switches[1], "is none");
-	probe_free(n1.probe);
+	close_probe(n1.probe);
 	new_probe(&n1);
 	ok(until(n1.report.probe == PROBE_CONNECT_TIMEOUT),
 	    "a new session does not come: %s", probe_error(n1.probe));
@@ -910,7 +931,7 @@ test_full(void)
 	ok(count > 3 && count < 32, "%d sessions", count);
 	ok(until(n1.report.probe == PROBE_OK), "the old session answers");
 	/* Ours give their places up, which others take. */
-	probe_free(n1.probe);
+	close_probe(n1.probe);
 	new_probe(&n1);
 	n1.quiet = true;
 	ok(until(our_sessions(conns[0])[0] == '\0'), "ours are closed: %s",
@@ -1592,9 +1613,8 @@ main(void)
 	test_rewind();
 	test_gate();
 
-	probe_free(n1.probe);
-	probe_free(n2.probe);
-	probe_free(NULL);
+	close_probe(n1.probe);
+	close_probe(n2.probe);
 	n1.probe = n2.probe = NULL;
 	uv_close((uv_handle_t *)&beat, NULL);
 	uv_run(&loop, UV_RUN_DEFAULT);

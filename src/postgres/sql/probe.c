@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "core/shorten.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/clock.h"
 #include "lib/log.h"
@@ -21,18 +22,6 @@
 #include "probe_internal.h"
 
 static void	go_on(struct probe *probe);
-
-struct lane *
-probe_lane(struct probe *probe, enum probe_lane which)
-{
-	return &probe->lanes[which];
-}
-
-bool
-probe_is_running(const struct probe *probe)
-{
-	return probe->postmaster != 0;
-}
 
 void
 probe_note_answer(struct probe *probe)
@@ -172,8 +161,6 @@ locate_work(void *job, char *errmsg)
 	    sizeof(locate->port), errmsg) == 0 ? 0 : -1;
 }
 
-static void	free_if_over(struct probe *probe);
-
 static void
 locate_done(void *job, const char *error)
 {
@@ -181,13 +168,9 @@ locate_done(void *job, const char *error)
 	struct probe *probe = locate->probe;
 	int i;
 
-	if (!probe->freed && locate->lock_roles != NULL)
+	if (locate->lock_roles != NULL)
 		(void)locks_learn_roles(&probe->locks, locate->lock_roles);
 	free(locate->lock_roles);
-	if (probe->freed) {
-		free_if_over(probe);
-		return;
-	}
 	if (error == NULL && locate->found == locate->postmaster &&
 	    locate->socket_dir[0] != '\0' &&
 	    locate->postmaster == probe->postmaster) {
@@ -204,7 +187,7 @@ locate_done(void *job, const char *error)
 			finish_look(probe, PROBE_SOCKET, "08001: the server "
 			    "has not opened its socket yet");
 	}
-	for (i = 0; i < PROBE_LANES && probe->located && !probe->freed; i++)
+	for (i = 0; i < PROBE_LANES && probe->located; i++)
 		lane_kick(&probe->lanes[i]);
 }
 
@@ -463,11 +446,9 @@ probe_look(struct probe *probe, pid_t postmaster_pid, uint32_t timeout_ms)
 	if (postmaster_pid != probe->postmaster) {
 		probe->postmaster = postmaster_pid;
 		forget(probe);
-		for (i = 0; i < PROBE_LANES && !probe->freed; i++)
+		for (i = 0; i < PROBE_LANES; i++)
 			lane_fail_all(&probe->lanes[i],
 			    "08006: the server has exited");
-		if (probe->freed)
-			return;
 		/* One under way starts over with the new postmaster. */
 		if (probe->look == LOOK_UNDER_WAY)
 			probe->look = LOOK_NONE;
@@ -506,11 +487,9 @@ struct probe *
 probe_new(uv_loop_t *loop, const struct postgres *pg, probe_member_fn *member,
     probe_done_fn *done, void *arg)
 {
-	struct probe *probe = calloc(1, sizeof(*probe));
+	struct probe *probe = allocate(sizeof(*probe));
 	int i;
 
-	if (probe == NULL)
-		return NULL;
 	probe->loop = loop;
 	probe->pg = pg;
 	probe->ask.member = member;
@@ -527,7 +506,6 @@ probe_new(uv_loop_t *loop, const struct postgres *pg, probe_member_fn *member,
 	clients_init(&probe->clients, loop, pg);
 	for (i = 0; i < PROBE_LANES; i++)
 		lane_init(&probe->lanes[i], probe, loop, (enum probe_lane)i);
-	probe->handles = 1 + PROBE_LANES;
 	return probe;
 }
 
@@ -535,38 +513,4 @@ void
 probe_set_upstream(struct probe *probe, probe_upstream_fn *upstream)
 {
 	probe->ask.upstream = upstream;
-}
-
-static void
-free_if_over(struct probe *probe)
-{
-	if (probe->handles == 0 && !probe->locating.busy)
-		free(probe);
-}
-
-static void
-on_closed(uv_handle_t *handle)
-{
-	struct probe *probe = handle->data;
-
-	probe->handles--;
-	free_if_over(probe);
-}
-
-void
-probe_free(struct probe *probe)
-{
-	int i;
-
-	if (probe == NULL || probe->freed)
-		return;
-	probe->freed = true;
-	probe->look = LOOK_NONE;
-	session_close(&probe->session);
-	clients_forget(&probe->clients);
-	locks_forget(&probe->locks);
-	for (i = 0; i < PROBE_LANES; i++)
-		lane_close(&probe->lanes[i], on_closed);
-	uv_timer_stop(&probe->timer);
-	uv_close((uv_handle_t *)&probe->timer, on_closed);
 }

@@ -394,8 +394,7 @@ const struct ask_text ask_texts[QUESTIONS] = {
 static const char *
 column_text(const PGresult *result, int column)
 {
-	return PQgetisnull(result, 0, column) ? "" :
-						PQgetvalue(result, 0, column);
+	return PQgetvalue(result, 0, column);
 }
 
 static bool
@@ -409,8 +408,7 @@ column_lsn(const PGresult *result, int column)
 {
 	lsn_t lsn;
 
-	if (lsn_parse(column_text(result, column), &lsn) != 0)
-		lsn.value = 0;
+	(void)lsn_parse(column_text(result, column), &lsn);
 	return lsn;
 }
 
@@ -490,12 +488,11 @@ parse_walsender(struct ask *ask, const char **at, struct walsender *walsender)
 	next_field(at, field, sizeof(field));
 	walsender->streaming = strcmp(field, "streaming") == 0;
 	ask->is_unprivileged |= field[0] == '\0';
-	for (i = 0; i < sizeof(lsns) / sizeof(lsns[0]); i++) {
+	for (i = 0; i < COUNT_OF(lsns); i++) {
 		next_field(at, field, sizeof(field));
-		if (lsn_parse(field, lsns[i]) != 0)
-			lsns[i]->value = 0;
+		(void)lsn_parse(field, lsns[i]);
 	}
-	for (i = 0; i < sizeof(lags) / sizeof(lags[0]); i++) {
+	for (i = 0; i < COUNT_OF(lags); i++) {
 		next_field(at, field, sizeof(field));
 		*lags[i] = (uint32_t)strtoul(field, NULL, 10);
 	}
@@ -554,9 +551,8 @@ take_names(struct ask *ask, const char *at)
 		next_field(&at, field, sizeof(field));
 		name->pid = (uint32_t)strtoul(field, NULL, 10);
 		next_field(&at, field, sizeof(field));
-		if (postgres_parse_application_name(field, name->node,
-			sizeof(name->node), &name->incarnation) != 0)
-			name->node[0] = '\0';
+		(void)postgres_parse_application_name(field, name->node,
+		    sizeof(name->node), &name->incarnation);
 		name++;
 		if (*at == ROW_END)
 			at++;

@@ -12,7 +12,9 @@
 #include <string.h>
 
 #include "core/report.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
+#include "probe_internal.h"
 
 #define TIMEOUT_MIN_MS	10u
 #define AFTER_ERROR_MS	10
@@ -44,9 +46,7 @@ command_free(struct command *command)
 {
 	int i;
 
-	if (command == NULL)
-		return;
-	for (i = 0; i < command->param_count && command->params != NULL; i++)
+	for (i = 0; i < command->param_count; i++)
 		free(command->params[i]);
 	free(command->params);
 	free(command->sql);
@@ -56,29 +56,18 @@ command_free(struct command *command)
 static struct command *
 command_new(const char *sql, int param_count, const char *const *params)
 {
-	struct command *command = calloc(1, sizeof(*command));
+	struct command *command = allocate(sizeof(*command));
 	int i;
 
-	if (command == NULL)
-		return NULL;
-	command->sql = strdup(sql);
+	command->sql = allocate_text(sql);
 	command->param_count = param_count;
 	if (param_count > 0)
-		command->params = calloc((size_t)param_count, sizeof(char *));
-	if (command->sql == NULL ||
-	    (param_count > 0 && command->params == NULL))
-		goto fail;
-	for (i = 0; i < param_count; i++) {
-		if (params[i] == NULL)
-			continue;
-		command->params[i] = strdup(params[i]);
-		if (command->params[i] == NULL)
-			goto fail;
-	}
+		command->params = allocate((size_t)param_count *
+		    sizeof(char *));
+	for (i = 0; i < param_count; i++)
+		if (params[i] != NULL)
+			command->params[i] = allocate_text(params[i]);
 	return command;
-fail:
-	command_free(command);
-	return NULL;
 }
 
 /*
@@ -257,7 +246,7 @@ on_timer(uv_timer_t *timer)
 	lane->head = command->next;
 	if (lane->head == NULL)
 		lane->tail = NULL;
-	if (!probe_is_running(lane->probe)) {
+	if (lane->probe->postmaster == 0) {
 		finish(lane, "08001: PostgreSQL is not running", 0, 0, NULL);
 		return;
 	}
@@ -317,29 +306,9 @@ lane_fail_all(struct lane *lane, const char *error)
 	uv_timer_stop(&lane->timer);
 	while ((command = list) != NULL) {
 		list = command->next;
-		/* A callback may also have freed the probe. */
-		if (!uv_is_closing((uv_handle_t *)&lane->timer))
-			command->done(command->arg, error, 0, 0, NULL);
+		command->done(command->arg, error, 0, 0, NULL);
 		command_free(command);
 	}
-}
-
-void
-lane_close(struct lane *lane, uv_close_cb closed)
-{
-	struct command *command;
-
-	session_close(&lane->session);
-	while ((command = lane->head) != NULL) {
-		lane->head = command->next;
-		command_free(command);
-	}
-	/* One whose callback is on the stack is not in the lane any more. */
-	command_free(lane->running);
-	lane->running = lane->tail = NULL;
-	uv_timer_stop(&lane->timer);
-	lane->timer.data = lane->probe;
-	uv_close((uv_handle_t *)&lane->timer, closed);
 }
 
 void
@@ -347,19 +316,14 @@ probe_command_on(struct probe *probe, enum probe_lane which, const char *sql,
     int param_count, const char *const *params, uint32_t timeout_ms,
     probe_result_fn *done, void *arg)
 {
-	struct lane *lane = probe_lane(probe, which);
 	struct command *command = command_new(sql, param_count, params);
 
-	if (command == NULL) {
-		done(arg, "53200: out of memory", 0, 0, NULL);
-		return;
-	}
 	command->timeout_ms = timeout_ms < TIMEOUT_MIN_MS ? TIMEOUT_MIN_MS :
 	    timeout_ms;
 	command->done = done;
 	command->arg = arg;
 	command->began = monotime_never();
-	enqueue(lane, command);
+	enqueue(&probe->lanes[which], command);
 }
 
 void
@@ -377,6 +341,5 @@ probe_cancel_commands(struct probe *probe)
 	int i;
 
 	for (i = 0; i < PROBE_LANES; i++)
-		lane_fail_all(probe_lane(probe, (enum probe_lane)i),
-		    "57014: command cancelled");
+		lane_fail_all(&probe->lanes[i], "57014: command cancelled");
 }

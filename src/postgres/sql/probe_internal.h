@@ -27,8 +27,6 @@ struct probe {
 	const struct postgres *pg;
 	probe_done_fn *done;
 	void *arg;
-	unsigned handles;
-	bool freed;
 
 	/* 0 if PostgreSQL is known to be stopped */
 	pid_t postmaster;

@@ -32,12 +32,8 @@ void	lane_open_ahead(struct lane *lane);
 void	lane_leave(struct lane *lane);
 /* Every command's callback gets error; the session is closed. */
 void	lane_fail_all(struct lane *lane, const char *error);
-/* Forgets every command without a callback; closed calls when the timer is. */
-void	lane_close(struct lane *lane, uv_close_cb closed);
 
 /* Of probe.c, for lanes. */
-struct lane *probe_lane(struct probe *probe, enum probe_lane which);
-bool	probe_is_running(const struct probe *probe);
 /* True, and the session's opening has begun; false: the socket is not known
  * yet and is being looked for, lane_kick() follows. */
 bool	probe_open_session(struct probe *probe, struct session *session,

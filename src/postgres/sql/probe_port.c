@@ -6,6 +6,7 @@
  * router for a dead host.  Only probe_listener() asks for no more than that.
  */
 #include "lib/workers.h"
+#include "lib/allocate.h"
 #include "postgres/probe.h"
 
 #include <linux/sockios.h>
@@ -294,11 +295,9 @@ begin(uv_loop_t *loop, const char *address, const char *usual_port,
     bool listener, const char *filler, uint32_t timeout_ms, probe_port_fn *done,
     void *arg)
 {
-	struct port *port = calloc(1, sizeof(*port));
+	struct port *port = allocate(sizeof(*port));
 	struct attempt *attempt;
 
-	if (port == NULL)
-		return -1;
 	port->loop = loop;
 	port->listener = listener;
 	port->filler = filler;

@@ -17,6 +17,7 @@
 #include "core/report.h"
 #include "core/shorten.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "postgres/postgres_session.h"
 #include "postgres/postgres_agent_access.h"
@@ -100,8 +101,7 @@ session_close(struct session *session)
 	stop_polling(session);
 	PQclear(session->result);
 	session->result = NULL;
-	if (session->conn != NULL)
-		PQfinish(session->conn);
+	PQfinish(session->conn);
 	session->conn = NULL;
 	session->state = SESSION_CLOSED;
 }
@@ -119,7 +119,7 @@ session_is_home(const struct session *session)
 int
 session_server_version(const struct session *session)
 {
-	return session->conn == NULL ? 0 : PQserverVersion(session->conn);
+	return PQserverVersion(session->conn);
 }
 
 static bool
@@ -205,9 +205,7 @@ poll_for(struct session *session, int events)
 	if (session->poll != NULL && session->poll_fd != fd)
 		stop_polling(session);
 	if (session->poll == NULL) {
-		session->poll = malloc(sizeof(*session->poll));
-		if (session->poll == NULL)
-			return -1;
+		session->poll = allocate(sizeof(*session->poll));
 		if (uv_poll_init(session->loop, session->poll, fd) != 0) {
 			free(session->poll);
 			session->poll = NULL;
