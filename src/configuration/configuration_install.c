@@ -247,18 +247,15 @@ install_rules(struct installer *in, bool ident)
 	if (!is_new && (list == NULL || !in->install->promoted))
 		return 0;
 	result = rule_file_read(&file, in->pg, ident, in->errmsg);
-	if (result == 0 && !is_new &&
-	    strcmp(file.digest, json_text(done, "digest")) == 0) {
-		rule_file_close(&file);
-		return 0;
-	}
-	if (result == 0)
+	if (result == 0 &&
+	    (is_new || strcmp(file.digest, json_text(done, "digest")) != 0)) {
 		result = replace_rules(in, &file, list, done);
-	if (result == 0)
-		json_object_set_new(in->record, RULES_FILE(ident),
-		    json_pack("{s:I,s:s}", "version",
-			json_number_of(list, "version"), "digest",
-			file.next_digest));
+		if (result == 0)
+			json_object_set_new(in->record, RULES_FILE(ident),
+			    json_pack("{s:I,s:s}", "version",
+				json_number_of(list, "version"), "digest",
+				file.next_digest));
+	}
 	rule_file_close(&file);
 	return result;
 }

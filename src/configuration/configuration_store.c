@@ -16,6 +16,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -25,13 +27,12 @@ static char *
 path_of(const char *state_dir, const struct configuration_id *id,
     const char *ending, char path[PATH_BUFFER_SIZE])
 {
-	json_t *json = configuration_id_json(id);
+	char hex[CONFIGURATION_HEX_SIZE];
 
-	path_format(path, "%s/" CONFIGURATION_DIRECTORY "/%" PRIu64 "-%s.%s",
-	    state_dir, id->version - id->taken_back, json_text(json, "digest"),
-	    ending);
-	json_decref(json);
-	return path;
+	return path_format(path,
+	    "%s/" CONFIGURATION_DIRECTORY "/%" PRIu64 "-%s.%s", state_dir,
+	    id->version - id->taken_back,
+	    text_hex(hex, id->digest, CONFIGURATION_DIGEST_LEN), ending);
 }
 
 static char *
@@ -66,8 +67,7 @@ write_piece(const char *path, size_t offset, const char *piece, char *errmsg)
 	if (fd < 0 || lseek(fd, (off_t)offset, SEEK_SET) < 0 ||
 	    file_write_all(fd, piece, strlen(piece)) != 0)
 		result = file_fail(errmsg, "write file", path);
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	return result;
 }
 
@@ -76,9 +76,9 @@ configuration_store_piece(const char *state_dir,
     const struct configuration_id *id, size_t offset, size_t size,
     const char *piece, char *errmsg)
 {
-	char path[PATH_BUFFER_SIZE], *text;
-	json_t *document;
-	int result = -1;
+	char path[PATH_BUFFER_SIZE];
+	SCOPED_FREE char *text = NULL;
+	json_auto_t *document = NULL;
 
 	if (size > CONFIGURATION_TEXT_MAX || offset > size ||
 	    piece[0] == '\0' || strlen(piece) > size - offset)
@@ -96,13 +96,11 @@ configuration_store_piece(const char *state_dir,
 	text = read_text(path, errmsg);
 	(void)unlink(path);
 	document = text != NULL ? configuration_load(text, id, errmsg) : NULL;
-	if (document != NULL &&
+	if (document == NULL ||
 	    file_write_text(path_of(state_dir, id, "json", path), text,
-		errmsg) == 0)
-		result = 1;
-	json_decref(document);
-	free(text);
-	return result;
+		errmsg) != 0)
+		return -1;
+	return 1;
 }
 
 char *
@@ -118,12 +116,10 @@ json_t *
 configuration_store_load(const char *state_dir,
     const struct configuration_id *id, char *errmsg)
 {
-	char *text = configuration_store_text(state_dir, id, errmsg);
-	json_t *document = text != NULL ? configuration_load(text, id, errmsg) :
-					  NULL;
+	SCOPED_FREE char *text = configuration_store_text(state_dir, id,
+	    errmsg);
 
-	free(text);
-	return document;
+	return text != NULL ? configuration_load(text, id, errmsg) : NULL;
 }
 
 void

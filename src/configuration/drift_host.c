@@ -108,9 +108,9 @@ add_rules(const struct postgres *pg, const char *path, bool ident,
 void
 drift_add_files(const struct postgres *pg, bool hba_is_wrong, json_t *summary)
 {
-	char altered[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
 	const char *const paths[] = { pg->user_hba_file, pg->ident_file,
-		pg->config_file, altered };
+		pg->config_file,
+		PATH_JOIN(pg->data_dir, "postgresql.auto.conf") };
 	int64_t newest_us = 0, edited_us;
 	struct stat st;
 	size_t i;
@@ -118,8 +118,7 @@ drift_add_files(const struct postgres *pg, bool hba_is_wrong, json_t *summary)
 	if (!hba_is_wrong)
 		add_rules(pg, pg->user_hba_file, false, summary);
 	add_rules(pg, pg->ident_file, true, summary);
-	(void)path_store(altered, pg->data_dir, "postgresql.auto.conf", errmsg);
-	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+	for (i = 0; i < COUNT_OF(paths); i++) {
 		if (stat(paths[i], &st) != 0)
 			continue;
 		edited_us = st.st_mtim.tv_sec * INT64_C(1000000) +

@@ -77,8 +77,7 @@ issued_certificate_is_due(const struct postgres *pg,
 static int
 try_first_use(const struct postgres *pg, const char *path, char *errmsg)
 {
-	json_t *values;
-	int result;
+	json_auto_t *values = NULL;
 
 	if (pg->tls.mode != SSLMODE_PREFER &&
 	    postgres_tls_check_users_files(pg, errmsg) == 0 &&
@@ -86,9 +85,7 @@ try_first_use(const struct postgres *pg, const char *path, char *errmsg)
 		return -1;
 	values = json_pack("{s:s,s:s,s:s}", "ssl", "on", "ssl_cert_file", path,
 	    "ssl_key_file", path);
-	result = trial_start_settings(pg, values, errmsg);
-	json_decref(values);
-	return result;
+	return trial_start_settings(pg, values, errmsg);
 }
 
 static int

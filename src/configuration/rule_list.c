@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 
@@ -186,14 +187,13 @@ char *
 rule_list_merge(const char *list, const char *file, bool ident, char *errmsg)
 {
 	struct hba_rules list_rules = { 0 }, file_rules = { 0 };
-	char *text = rule_list_shared(file, errmsg);
+	SCOPED_FREE char *shared = rule_list_shared(file, errmsg);
+	char *text = NULL;
 	struct text_buffer out = { 0 };
 
 	/* Fail if a block of node-specific rules has no end marker. */
-	if (text == NULL)
+	if (shared == NULL)
 		return NULL;
-	free(text);
-	text = NULL;
 	if (hba_rules_parse(&list_rules, list, ident, errmsg) == 0 &&
 	    hba_rules_parse(&file_rules, file, ident, errmsg) == 0) {
 		put_merged(&out, list, &list_rules, file, &file_rules);

@@ -15,6 +15,7 @@
 #include "configuration/trial_start.h"
 #include "core/texts.h"
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres/postgres_fallback.h"
@@ -56,11 +57,11 @@ print_line(void *arg, const char *file, const struct config_line *line)
 static uint64_t
 print_mapped(pid_t postmaster)
 {
-	char *maps = malloc(MAPS_SIZE), *rest = maps, *line, *path, *gone;
+	SCOPED_FREE char *maps = allocate(MAPS_SIZE);
+	char *rest = maps, *line, *path, *gone;
 	uint64_t sum = 0;
 
-	if (maps != NULL)
-		(void)file_read_proc(postmaster, "maps", maps, MAPS_SIZE);
+	(void)file_read_proc(postmaster, "maps", maps, MAPS_SIZE);
 	while ((line = strsep(&rest, "\n")) != NULL) {
 		if (strstr(line, " r-xp ") == NULL ||
 		    (path = strchr(line, '/')) == NULL)
@@ -69,7 +70,6 @@ print_mapped(pid_t postmaster)
 			*gone = '\0';
 		sum += fingerprint_file(path);
 	}
-	free(maps);
 	return sum;
 }
 
@@ -97,16 +97,12 @@ static int
 try_files(const struct postgres *pg, const char *auto_conf, bool loads,
     char *errmsg)
 {
-	struct findings *memory = calloc(1, sizeof(*memory));
-	int result = trial_start_files(pg, auto_conf, loads, errmsg);
+	SCOPED_FREE struct findings *memory = allocate(sizeof(*memory));
 
-	if (result == 0 && memory != NULL) {
-		look_at_memory(pg, memory);
-		if (memory->failed > 0)
-			result = fail(errmsg, "%s", memory->first);
-	}
-	free(memory);
-	return result;
+	if (trial_start_files(pg, auto_conf, loads, errmsg) != 0)
+		return -1;
+	look_at_memory(pg, memory);
+	return memory->failed > 0 ? fail(errmsg, "%s", memory->first) : 0;
 }
 
 /* Not every error of PostgreSQL names the setting that causes it. */

@@ -54,8 +54,6 @@ struct trial_start {
 static int
 add_file(struct trial_start *trial, const char *name, const char *text)
 {
-	if (text == NULL)
-		return fail(trial->errmsg, "out of memory");
 	return file_replace_unsynced(PATH_JOIN(trial->directory, name), text,
 	    0600, trial->errmsg);
 }
@@ -80,7 +78,6 @@ trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 		"pg_notify", "pg_tblspc" };
 	char path[CONF_PATH_MAX];
 	json_t *own;
-	size_t i;
 
 	/* calloc() would make the whole buffer resident, and the agent keep it. */
 	*trial = (struct trial_start){
@@ -107,10 +104,8 @@ trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 	json_object_del(own, "max_worker_processes");
 	private_server_add_options(&trial->args, own);
 	json_decref(own);
-	for (i = 0; i < sizeof(directories) / sizeof(directories[0]); i++)
-		if (path_store(path, trial->directory, directories[i],
-			errmsg) == 0)
-			(void)mkdir(path, 0700);
+	for (size_t i = 0; i < COUNT_OF(directories); i++)
+		(void)mkdir(PATH_JOIN(path, directories[i]), 0700);
 	return copy_from_data(trial, "PG_VERSION") != 0 ?
 	    -1 :
 	    copy_from_data(trial, "global/pg_control");
@@ -119,10 +114,8 @@ trial_open(struct trial_start *trial, const struct postgres *pg, char *errmsg)
 static void
 trial_close(struct trial_start *trial)
 {
-	char ignored[ERRMSG_MAX];
-
 	if (trial->directory[0] != '\0' &&
-	    directory_clear(trial->directory, "*", ignored) == 0)
+	    directory_clear(trial->directory, "*", NULL) == 0)
 		(void)rmdir(trial->directory);
 	free(trial->output);
 }
@@ -287,13 +280,13 @@ static int
 write_settings(struct trial_start *trial, const char *auto_conf, json_t *values)
 {
 	struct text_buffer out = { 0 };
-	char path[PATH_MAX];
 
 	postgres_put_include(&out, "include", trial->pg->config_file, "");
 	postgres_put_include(&out, "include_if_exists", auto_conf, "");
 	postgres_put_settings(&out, values);
-	snprintf(path, sizeof(path), "%s/postgresql.conf", trial->directory);
-	return text_finish_file(&out, path, FILE_SYNC_NONE, trial->errmsg);
+	return text_finish_file(&out,
+	    PATH_JOIN(trial->directory, "postgresql.conf"), FILE_SYNC_NONE,
+	    trial->errmsg);
 }
 
 static int

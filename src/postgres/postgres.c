@@ -23,6 +23,7 @@
 #include "host/layout.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -303,7 +304,8 @@ postgres_check_stopped(const struct postgres *pg, char *errmsg)
 static int
 free_lock_file(const char *path, pid_t gone, char *errmsg)
 {
-	char *text, *freed = NULL;
+	SCOPED_FREE char *text = NULL;
+	struct text_buffer out = { 0 };
 	const char *rest;
 	long value;
 	int result;
@@ -313,17 +315,11 @@ free_lock_file(const char *path, pid_t gone, char *errmsg)
 		return result == 1 ? 0 : -1;
 	value = labs(strtol(text, NULL, 10));
 	rest = strchr(text, '\n');
-	if (value > 1 && value == gone && rest != NULL &&
-	    (kill(gone, 0) == 0 || errno == EPERM)) {
-		if (asprintf(&freed, NOBODYS_PID "%s", rest) == -1)
-			result = fail(errmsg, "out of memory");
-		else
-			result = file_replace_unsynced(path, freed, 0600,
-			    errmsg);
-		free(freed);
-	}
-	free(text);
-	return result;
+	if (value <= 1 || value != gone || rest == NULL ||
+	    (kill(gone, 0) != 0 && errno != EPERM))
+		return 0;
+	text_add(&out, NOBODYS_PID "%s", rest);
+	return text_finish_file(&out, path, FILE_SYNC_NONE, errmsg);
 }
 
 int

@@ -21,6 +21,7 @@
 #include "host/package_unit.h"
 #include "host/postgres_setting.h"
 #include "host/service.h"
+#include "lib/allocate.h"
 #include "lib/child.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
@@ -286,19 +287,13 @@ int
 postgres_add_option(const struct postgres *pg, const char *option, char *errmsg)
 {
 	const char *path = PATH_JOIN(pg->state_dir, NOTE);
-	char *before, *after;
-	int result;
+	SCOPED_FREE char *before = NULL;
+	struct text_buffer out = { 0 };
 
 	if (file_load(path, &before, errmsg) != 0)
 		return -1;
-	if (asprintf(&after, "%sarg -c\narg %s\n", before, option) < 0)
-		result = fail(errmsg, "out of memory");
-	else {
-		result = file_replace(path, after, 0600, errmsg);
-		free(after);
-	}
-	free(before);
-	return result;
+	text_add(&out, "%sarg -c\narg %s\n", before, option);
+	return text_finish_file(&out, path, FILE_SYNC_ALL, errmsg);
 }
 
 /* ---- its environment ---- */
@@ -319,14 +314,11 @@ static void
 take_variable(const char *variable)
 {
 	const char *equals = strchr(variable, '=');
-	char *name;
 
 	if (equals == NULL || is_of_a_session(variable))
 		return;
-	name = strndup(variable, (size_t)(equals - variable));
-	if (name != NULL)
-		(void)setenv(name, equals + 1, 1);
-	free(name);
+	(void)setenv(PATH_FORMAT("%.*s", (int)(equals - variable), variable),
+	    equals + 1, 1);
 }
 
 /* Lines "NAME = 'value'", as pg_ctlcluster reads them. */
@@ -511,12 +503,9 @@ static void
 find_log(const struct postgres *pg, const struct before *before, char *log,
     size_t size)
 {
-	size_t len = strlen(pg->state_dir);
-
 	if (before->log[0] != '\0')
 		snprintf(log, size, "%s", before->log);
-	else if (strncmp(pg->log_file, pg->state_dir, len) == 0 &&
-	    pg->log_file[len] == '/')
+	else if (path_is_below(pg->log_file, pg->state_dir))
 		snprintf(log, size, "%s/postgresql.log", pg->data_dir);
 	else
 		snprintf(log, size, "%s", pg->log_file);

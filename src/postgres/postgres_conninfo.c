@@ -11,6 +11,7 @@
 #include "core/offered_tls.h"
 #include "core/quote.h"
 #include "lib/fail.h"
+#include "lib/path.h"
 
 #define SAVED_ROOT "replication_root.crt"
 
@@ -33,7 +34,7 @@ postgres_tls_in_data_dir(const struct postgres *pg, const char *path)
 		return NULL;
 	if (path[0] != '/')
 		return path;
-	return strncmp(path, pg->data_dir, len) == 0 && path[len] == '/' ?
+	return path_is_below(path, pg->data_dir) ?
 	    path + len + strspn(path + len, "/") :
 	    NULL;
 }

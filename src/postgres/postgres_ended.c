@@ -20,6 +20,7 @@
 #include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
+#include "lib/allocate.h"
 #include "lib/child_process.h"
 #include "lib/fail.h"
 #include "lib/harmless.h"
@@ -83,21 +84,15 @@ read_log(const char *path, int64_t from, struct postgres_last_error *words)
 static bool
 find_collected(const struct postgres *pg, char path[CONF_PATH_MAX])
 {
-	char errmsg[ERRMSG_MAX], *text, *at;
-	bool found;
+	SCOPED_FREE char *text = NULL;
+	char whole[PATH_BUFFER_SIZE];
 
 	if (file_load(PATH_JOIN(pg->data_dir, "current_logfiles"), &text,
-		errmsg) != 0)
+	    NULL) != 0 || !text_starts(text, "stderr "))
 		return false;
-	at = strncmp(text, "stderr ", 7) == 0 ? text + 7 : NULL;
-	if (at != NULL)
-		at[strcspn(at, "\n")] = '\0';
-	found = at != NULL &&
-	    (at[0] == '/' ?
-		    snprintf(path, CONF_PATH_MAX, "%s", at) < CONF_PATH_MAX :
-		    path_store(path, pg->data_dir, at, errmsg) == 0);
-	free(text);
-	return found;
+	text[strcspn(text, "\n")] = '\0';
+	path_from(whole, pg->data_dir, text + strlen("stderr "));
+	return snprintf(path, CONF_PATH_MAX, "%s", whole) < CONF_PATH_MAX;
 }
 
 static void
@@ -135,10 +130,8 @@ find_unreadable_wal(const char *log, char *text, size_t size)
 
 	while (log != NULL && (log = strstr(log, "LOG:  ")) != NULL) {
 		log += strlen("LOG:  ");
-		for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++)
-			if (text_starts(log, starts[i]))
-				shorten_format(text, size, "%.*s",
-				    (int)strcspn(log, "\n"), log);
+		if (text_starts_with_any(log, starts, COUNT_OF(starts)))
+			shorten_line(text, size, log);
 	}
 }
 

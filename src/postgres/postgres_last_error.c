@@ -12,6 +12,7 @@
 
 #include "core/shorten.h"
 #include "core/texts.h"
+#include "lib/path.h"
 #include "lib/reason.h"
 
 void
@@ -39,12 +40,8 @@ postgres_find_last_error(const char *log, struct postgres_last_error *words)
 static bool
 is_elsewhere(const struct postgres_last_error *words, const char *data_dir)
 {
-	size_t len = strlen(data_dir);
-
 	return text_starts(words->text, "could not access file ") ||
-	    (words->path[0] == '/' &&
-		(strncmp(words->path, data_dir, len) != 0 ||
-		    words->path[len] != '/'));
+	    (words->path[0] == '/' && !path_is_below(words->path, data_dir));
 }
 
 bool
@@ -58,11 +55,9 @@ postgres_is_host_error(const struct postgres_last_error *words,
 	 */
 	static const char *const classes[] = { "53", "42501", "58030", "57P",
 		"F0", "22023", "42704" };
-	size_t i;
 
-	for (i = 0; i < sizeof(classes) / sizeof(classes[0]); i++)
-		if (text_starts(words->code, classes[i]))
-			return true;
+	if (text_starts_with_any(words->code, classes, COUNT_OF(classes)))
+		return true;
 	if (strncmp(words->code, "58P0", 4) == 0)
 		return is_elsewhere(words, data_dir);
 	/*

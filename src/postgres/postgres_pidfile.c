@@ -13,6 +13,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "postgres/postgres.h"
@@ -143,22 +144,21 @@ postgres_read_pidfile(const struct postgres *pg, pid_t *pid, char *host,
     size_t size, char *port, size_t port_size, char *errmsg)
 {
 	const char *path = PATH_JOIN(pg->data_dir, "postmaster.pid");
-	char line[CONF_PATH_MAX], status[16], *text;
+	char line[CONF_PATH_MAX], status[16];
+	SCOPED_FREE char *text = read_one_version(path, errmsg);
 	long value;
 
 	*pid = 0;
 	host[0] = port[0] = '\0';
-	if ((text = read_one_version(path, errmsg)) == NULL)
+	if (text == NULL)
 		return -1;
 	nth_line(text, LINE_PID, line, sizeof(line));
 	value = strtol(line, NULL, 10);
 	/* A negative pid means a single-user server. */
-	if (value <= 0 || value > 0x7fffffff) {
-		free(text);
+	if (value <= 0 || value > 0x7fffffff)
 		return fail(errmsg,
 		    "file \"%s\" does not contain the PID of a postmaster",
 		    path);
-	}
 	*pid = (pid_t)value;
 	nth_line(text, LINE_PORT, port, port_size);
 	nth_line(text, LINE_SOCKET, line, sizeof(line));
@@ -170,6 +170,5 @@ postgres_read_pidfile(const struct postgres *pg, pid_t *pid, char *host,
 		nth_line(text, LINE_ADDRESS, line, sizeof(line));
 		find_address(line, host, size);
 	}
-	free(text);
 	return 0;
 }

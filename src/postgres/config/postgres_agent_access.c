@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/child.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
@@ -79,13 +80,12 @@ built_in_directories(const struct postgres *pg, char *value, size_t size)
 	char errmsg[ERRMSG_MAX];
 	const char *const argv[] = { program, "--describe-config", NULL };
 	const size_t output_size = (size_t)1024 * 1024;
-	char *output = malloc(output_size);
+	SCOPED_FREE char *output = allocate(output_size);
 	const char *at;
 	int i;
 
 	value[0] = '\0';
-	if (output != NULL &&
-	    child_run(argv, NULL, NULL, DESCRIBE_MS, output, output_size,
+	if (child_run(argv, NULL, NULL, DESCRIBE_MS, output, output_size,
 		errmsg) == 0 &&
 	    (at = strstr(output, name)) != NULL) {
 		/* The columns are name, context, group, type and value. */
@@ -96,7 +96,6 @@ built_in_directories(const struct postgres *pg, char *value, size_t size)
 			snprintf(value, size, "%.*s", (int)strcspn(at, "\t\n"),
 			    at);
 	}
-	free(output);
 }
 
 /*

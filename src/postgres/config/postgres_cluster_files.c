@@ -146,13 +146,12 @@ cluster_files_put_values(const struct postgres *pg, struct text_buffer *out,
 int
 cluster_files_remove(const struct postgres *pg, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
-	size_t i;
+	for (size_t i = 0; i < 2; i++) {
+		const char *path = PATH_JOIN(pg->data_dir, names[i]);
 
-	for (i = 0; i < 2; i++)
-		if (path_store(path, pg->data_dir, names[i], errmsg) != 0 ||
-		    (file_exists(path, errmsg) == 1 &&
-			file_remove(path, errmsg) != 0))
+		if (file_exists(path, errmsg) == 1 &&
+		    file_remove(path, errmsg) != 0)
 			return -1;
+	}
 	return 0;
 }

@@ -505,19 +505,15 @@ postgres_give_back(const struct postgres *pg, char *changes,
 int
 postgres_set_standby(const struct postgres *pg, bool standby, char *errmsg)
 {
-	char path[CONF_PATH_MAX];
+	const char *path = PATH_JOIN(pg->data_dir, "standby.signal");
 
-	if (path_store(path, pg->data_dir, "standby.signal", errmsg) != 0)
-		return -1;
 	if (standby && access(path, F_OK) != 0 &&
 	    file_replace(path, "", file_mode_in(pg->data_dir), errmsg) != 0)
 		return -1;
 	if (!standby && file_remove(path, errmsg) != 0)
 		return -1;
 	/* A recovery to some target would end in a promotion of its own. */
-	if (path_store(path, pg->data_dir, "recovery.signal", errmsg) != 0)
-		return -1;
-	return file_remove(path, errmsg);
+	return file_remove(PATH_JOIN(pg->data_dir, "recovery.signal"), errmsg);
 }
 
 bool

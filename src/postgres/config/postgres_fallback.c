@@ -20,6 +20,7 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -102,19 +103,6 @@ write_changed(const char *path, const char *text, char *errmsg)
 	return file_replace(path, text, 0600, errmsg);
 }
 
-static int
-copy_file(const char *from, const char *to, char *errmsg)
-{
-	char *text;
-	int result = file_load(from, &text, errmsg);
-
-	if (result != 0)
-		return result;
-	result = write_changed(to, text, errmsg);
-	free(text);
-	return result;
-}
-
 int
 postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
     int64_t asked_us, char *errmsg)
@@ -122,24 +110,26 @@ postgres_keep_conf(const struct postgres *pg, const char *lines, bool proven,
 	const char *kept = PATH_JOIN(pg->state_dir, POSTGRES_KEPT_CONF);
 	const char *from = PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF);
 	const char *to = PATH_JOIN(pg->state_dir, POSTGRES_KEPT_AUTO);
-	char *text = NULL;
+	SCOPED_FREE char *altered = NULL;
+	SCOPED_FREE char *text = NULL;
+	struct text_buffer out = { 0 };
 	struct conf_digest sum;
-	int result = -1;
 
 	sum_up(pg, true, &sum);
 	if (sum.changed_us + STAMP_US >= asked_us || sum.written_to)
 		return 0;
-	if (asprintf(&text, "# %016" PRIx64 "\n" KEPT_HEAD "%s",
-		proven ? sum.hash : 0, lines) < 0)
-		return fail(errmsg, "out of memory");
+	text_add(&out, "# %016" PRIx64 "\n" KEPT_HEAD "%s",
+	    proven ? sum.hash : 0, lines);
+	if ((text = text_finish(&out, errmsg)) == NULL)
+		return -1;
 	/*
 	 * Write kept.conf last: kept.auto.conf is used only if kept.conf
 	 * exists.
 	 */
-	if (copy_file(from, to, errmsg) >= 0)
-		result = write_changed(kept, text, errmsg);
-	free(text);
-	return result;
+	if (file_load(from, &altered, errmsg) < 0 ||
+	    (altered != NULL && write_changed(to, altered, errmsg) != 0))
+		return -1;
+	return write_changed(kept, text, errmsg);
 }
 
 int
@@ -254,14 +244,12 @@ write_attempt(const char *path, const struct start_attempt *attempt,
 static uint64_t
 kept_hash(const char *kept)
 {
-	char errmsg[ERRMSG_MAX], *text;
-	uint64_t hash = 0;
+	SCOPED_FREE char *text = NULL;
+	uint64_t hash;
 
-	if (file_load(kept, &text, errmsg) != 0)
+	if (file_load(kept, &text, NULL) != 0 ||
+	    sscanf(text, "# %" SCNx64, &hash) != 1)
 		return 0;
-	if (sscanf(text, "# %" SCNx64, &hash) != 1)
-		hash = 0;
-	free(text);
 	return hash;
 }
 
@@ -296,8 +284,8 @@ static int
 put_system_aside(const char *path, const char *kept, char *errmsg)
 {
 	const char *aside = PATH_FORMAT("%s" POSTGRES_REFUSED, path);
-	char *refused, *good = NULL;
-	int result = 0;
+	SCOPED_FREE char *refused = NULL;
+	SCOPED_FREE char *good = NULL;
 
 	/* An operator may be saving a corrected file right now. */
 	(void)file_await_saved(path, FILE_PATIENTLY_MS, errmsg);
@@ -306,10 +294,8 @@ put_system_aside(const char *path, const char *kept, char *errmsg)
 	    (refused != NULL && write_changed(aside, refused, errmsg) != 0) ||
 	    (good != NULL &&
 		file_replace_saved(path, refused, good, 0600, errmsg) != 0))
-		result = -1;
-	free(good);
-	free(refused);
-	return result;
+		return -1;
+	return 0;
 }
 
 static bool

@@ -18,6 +18,7 @@
 #include "core/offered_tls.h"
 #include "core/texts.h"
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
@@ -148,15 +149,6 @@ postgres_hba_text(const struct postgres *pg, const char *const *addresses,
 
 /* --- The user's part, as it was found to be right ------------------------- */
 
-#define BESIDE_MAX	(CONF_PATH_MAX + 8)
-
-static const char *
-beside(const struct postgres *pg, const char *ending, char path[BESIDE_MAX])
-{
-	snprintf(path, BESIDE_MAX, "%s.%s", pg->hba_file, ending);
-	return path;
-}
-
 /*
  * Computes the checksum of all bytes but its own.  Returns its place in the
  * text, or NULL if the text has none.
@@ -262,12 +254,13 @@ int
 postgres_write_hba(const struct postgres *pg, const char *const *addresses,
     unsigned address_count, enum hba_gate gate, char *errmsg)
 {
-	char path[BESIDE_MAX], *user = NULL;
+	const char *path = PATH_FORMAT("%s.kept", pg->hba_file);
+	char *user = NULL;
 	unsigned first_line;
 	int result = 0;
 
 	if (gate == HBA_GATE_OPEN)
-		result = file_load(beside(pg, "kept", path), &user, errmsg);
+		result = file_load(path, &user, errmsg);
 	else if (gate == HBA_GATE_RESCUE && asprintf(&user,
 	    "# Closed, except to the local superuser, who may save the rows.\n"
 	    "local   all  \"%s\"  %s\n" HBA_CLOSED, pg->superuser,
@@ -291,20 +284,20 @@ int
 postgres_try_hba(const struct postgres *pg, const char *const *addresses,
     unsigned address_count, unsigned *first_line, char *errmsg)
 {
-	char path[BESIDE_MAX], *user;
+	char *user;
 	int result;
 
 	(void)file_await_saved(pg->user_hba_file, FILE_BRIEFLY_MS, errmsg);
 	if (postgres_access_read(pg->user_hba_file, pg->major, &user,
 	    errmsg) != 0)
 		return -1;
-	if (file_has_text(beside(pg, "kept", path), user))
+	if (file_has_text(PATH_FORMAT("%s.kept", pg->hba_file), user))
 		result = 1;
 	/* Half of it has no error, and would lock clients out. */
 	else if (file_await_saved(pg->user_hba_file, 0, errmsg) != 0)
 		result = FILE_BEING_SAVED;
-	else if (file_replace(beside(pg, "tried", path), user, 0600, errmsg) !=
-	    0)
+	else if (file_replace(PATH_FORMAT("%s.tried", pg->hba_file), user,
+	    0600, errmsg) != 0)
 		result = -1;
 	else
 		result = write_with(pg, addresses, address_count, user,
@@ -316,23 +309,20 @@ postgres_try_hba(const struct postgres *pg, const char *const *addresses,
 int
 postgres_keep_hba(const struct postgres *pg, char *errmsg)
 {
-	char path[BESIDE_MAX], *user;
-	int result;
+	SCOPED_FREE char *user = NULL;
 
-	if (file_load(beside(pg, "tried", path), &user, errmsg) != 0)
+	if (file_load(PATH_FORMAT("%s.tried", pg->hba_file), &user,
+	    errmsg) != 0)
 		return -1;
-	result = file_replace(beside(pg, "kept", path), user, 0600, errmsg);
-	free(user);
-	return result;
+	return file_replace(PATH_FORMAT("%s.kept", pg->hba_file), user, 0600,
+	    errmsg);
 }
 
 int
 postgres_trust_hba(const struct postgres *pg, char *errmsg)
 {
-	char path[BESIDE_MAX];
-
 	/* postgres_write_hba() then takes the user's file as it is. */
-	return file_remove(beside(pg, "kept", path), errmsg);
+	return file_remove(PATH_FORMAT("%s.kept", pg->hba_file), errmsg);
 }
 
 static int

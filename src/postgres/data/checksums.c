@@ -14,6 +14,7 @@
 
 #include "core/mutant.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/stop_point.h"
 #include "postgres/control_file.h"
@@ -167,10 +168,10 @@ int
 checksums_add(const char *data_dir, struct checksum_progress *progress,
     char *errmsg)
 {
-	struct conversion c = { data_dir, .progress = progress,
+	SCOPED_FREE uint8_t *chunk = allocate(BATCH_BYTES);
+	struct conversion c = { data_dir, .progress = progress, .chunk = chunk,
 		.errmsg = errmsg };
 	const struct postgres_control *values = &c.control.values;
-	int result;
 
 	if (control_file_read(data_dir, &c.control, errmsg) != 0)
 		return -1;
@@ -183,8 +184,5 @@ checksums_add(const char *data_dir, struct checksum_progress *progress,
 		return fail(errmsg, "the primary runs without wal_log_hints");
 	c.format = (struct page_format){ .bytes = values->block_bytes,
 		.per_file = values->blocks_per_file };
-	c.chunk = malloc(BATCH_BYTES);
-	result = c.chunk != NULL ? convert(&c) : fail(errmsg, "out of memory");
-	free(c.chunk);
-	return result;
+	return convert(&c);
 }

@@ -62,8 +62,7 @@ written_ns(const struct postgres *pg, const char *name)
 static const char *
 read_boot_id(char id[static 37])
 {
-	if (file_read_head("/proc/sys/kernel/random/boot_id", id, 37) < 0)
-		id[0] = '\0';
+	(void)file_read_head("/proc/sys/kernel/random/boot_id", id, 37);
 	return id;
 }
 

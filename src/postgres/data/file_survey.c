@@ -33,12 +33,8 @@ is_own_name(const char *name)
 		"pg_filenode.map", "members", "offsets" };
 	const char *rest = name + strspn(name, "0123456789ABCDEF");
 
-	if (rest == name) {
-		for (size_t i = 0; i < COUNT_OF(others); i++)
-			if (strcmp(name, others[i]) == 0)
-				return true;
-		return false;
-	}
+	if (rest == name)
+		return text_is_among(name, others, COUNT_OF(others));
 	if (*rest == '_')
 		rest += 1 + strspn(rest + 1, "fsmvinit");
 	return rest[strspn(rest, ".0123456789")] == '\0';

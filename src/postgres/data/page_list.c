@@ -43,8 +43,7 @@ write_at(const char *data_dir, int64_t offset, const void *bytes, size_t len,
 		return offset + (int64_t)len;
 	}
 	file_fail(errmsg, "write file", path);
-	if (fd != -1)
-		(void)close(fd);
+	file_close(fd);
 	(void)unlink(path);
 	return -1;
 }
@@ -93,8 +92,7 @@ page_list_read_head(const char *data_dir, struct page_list_head *head)
 		length = lseek(fd, 0, SEEK_END);
 	else
 		*head = (struct page_list_head){ 0 };
-	if (fd != -1)
-		(void)close(fd);
+	file_close(fd);
 	return length;
 }
 

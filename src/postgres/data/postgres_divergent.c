@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -107,21 +108,18 @@ postgres_look_of(const struct postgres *pg, char look[POSTGRES_LOOK_MAX],
     char others[CONF_PATH_MAX], char *errmsg)
 {
 	struct look seen = { 0 };
-	char *boot;
+	SCOPED_FREE char *boot = NULL;
 
 	look[0] = others[0] = '\0';
 	/* A power cut may leave what was written without the time of it. */
 	if (file_load("/proc/sys/kernel/random/boot_id", &boot, errmsg) != 0)
 		return -1;
 	boot[strcspn(boot, "\n")] = '\0';
-	if (look_below(pg->data_dir, LOOK_DEPTH_MAX, &seen, errmsg) != 0) {
-		free(boot);
+	if (look_below(pg->data_dir, LOOK_DEPTH_MAX, &seen, errmsg) != 0)
 		return -1;
-	}
 	snprintf(look, POSTGRES_LOOK_MAX, "%.64s %016llx", boot,
 	    (unsigned long long)seen.sum);
 	memcpy(others, seen.others, sizeof(seen.others));
-	free(boot);
 	return 0;
 }
 

@@ -26,10 +26,8 @@ static int
 add_host_path(const struct postgres *pg, struct data_rule *rule,
     const char *path)
 {
-	const size_t len = strlen(pg->data_dir);
-
-	if (strncmp(path, pg->data_dir, len) == 0 && path[len] == '/')
-		path += len + 1;
+	if (path_is_below(path, pg->data_dir))
+		path += strlen(pg->data_dir) + 1;
 	return path[0] == '/' ? 0 : data_rule_add_host_path(rule, path);
 }
 

@@ -13,10 +13,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/marker.h"
+#include "lib/text_buffer.h"
 #include "postgres/wal_reader.h"
 
 int
@@ -92,18 +94,15 @@ restored_note_history(const struct restored *copy,
 {
 	const char *path = HISTORY_PATH(copy->pg.data_dir, copy->timeline);
 	char mark[LINEAGE_MARK_MAX];
-	char *text, *marked = NULL;
-	int result = 0;
+	SCOPED_FREE char *text = NULL;
+	struct text_buffer out = { 0 };
 
 	if (file_load(path, &text, errmsg) != 0)
 		return -1;
-	if (strstr(text, lineage_mark(turn, mark)) == NULL)
-		result = asprintf(&marked, "%s%s", text, mark) < 0 ?
-		    fail(errmsg, "out of memory") :
-		    file_replace(path, marked, 0600, errmsg);
-	free(marked);
-	free(text);
-	return result;
+	if (strstr(text, lineage_mark(turn, mark)) != NULL)
+		return 0;
+	text_add(&out, "%s%s", text, mark);
+	return text_finish_file(&out, path, FILE_SYNC_ALL, errmsg);
 }
 
 /* replorigin_checkpoint has 16 bytes for each origin, plus 8 (see origin.c). */

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -164,8 +165,7 @@ close_files(struct stage_apply *apply, char *errmsg)
 {
 	int rc = 0;
 
-	if (apply->from >= 0)
-		close(apply->from);
+	file_close(apply->from);
 	if (apply->to >= 0 && close(apply->to) != 0)
 		rc = file_fail(errmsg, "write file", apply->path);
 	apply->from = apply->to = -1;
@@ -352,18 +352,14 @@ int
 stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg), void *arg,
     char *errmsg)
 {
-	struct stage_apply apply = { data_dir, go_on, arg, "", -1, -1,
-		malloc(BLOCK) };
+	SCOPED_FREE char *block = allocate(BLOCK);
+	struct stage_apply apply = { data_dir, go_on, arg, "", -1, -1, block };
 	const char *path = PATH_JOIN(data_dir, JOURNAL);
-	FILE *in;
+	FILE *in = fopen(path, "re");
 	int rc;
 
-	in = apply.block != NULL ? fopen(path, "re") : NULL;
-	if (in == NULL) {
-		rc = file_fail(errmsg, "open file", path);
-		free(apply.block);
-		return rc;
-	}
+	if (in == NULL)
+		return file_fail(errmsg, "open file", path);
 	/*
 	 * Directories and links come first, since other steps write into them.
 	 * Removals come with them, to make room.
@@ -375,7 +371,6 @@ stage_put_in_place(const char *data_dir, bool (*go_on)(void *arg), void *arg,
 	    0;
 	(void)close_files(&apply, NULL);
 	fclose(in);
-	free(apply.block);
 	if (rc == 0)
 		rc = file_remove(path, errmsg);
 	return rc == 0 ? stage_forget(data_dir, errmsg) : -1;

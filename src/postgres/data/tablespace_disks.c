@@ -68,10 +68,8 @@ describe(const struct postgres *pg, const char *link, bool listed,
 	    NULL;
 	const json_int_t first = json_number_of(since_start, "disk");
 	const json_int_t now = listed ? disk_number(link) : 0;
-	const bool had_files = json_is_true(json_object_get(since_start,
-	    "has_files"));
-	const bool is_replaced = json_is_true(json_object_get(before,
-				     "replaced")) ||
+	const bool had_files = json_flag(since_start, "has_files");
+	const bool is_replaced = json_flag(before, "replaced") ||
 	    (first != 0 && now != 0 && now != first &&
 		entry_exists(pg->data_dir, "standby.signal") &&
 		!RULE_OFF("tablespace-not-replaced"));
@@ -110,30 +108,24 @@ tablespace_disks_watch(const struct postgres *pg,
 static bool
 is_needed(const struct postgres *pg, const json_t *entry)
 {
-	json_t *settings;
-	bool has_temporary;
+	json_auto_t *settings = NULL;
 
 	if (entry != NULL)
-		return json_is_true(json_object_get(entry, "listed")) ||
-		    json_is_true(json_object_get(entry, "has_files"));
+		return json_flag(entry, "listed") ||
+		    json_flag(entry, "has_files");
 	settings = postgres_read_settings(json_object(), pg->config_file, NULL);
 	postgres_read_settings(settings,
 	    PATH_JOIN(pg->data_dir, POSTGRES_AUTO_CONF), NULL);
-	has_temporary = json_text(settings, "temp_tablespaces")[0] != '\0';
-	json_decref(settings);
-	return !has_temporary;
+	return json_text(settings, "temp_tablespaces")[0] == '\0';
 }
 
 bool
 tablespace_disks_is_needed(const struct postgres *pg, const char *path)
 {
-	json_t *marker = load_marker(pg);
+	json_auto_t *marker = load_marker(pg);
 	const char *oid = path + strcspn(path, "0123456789");
-	const bool result = is_needed(pg,
-	    json_object_getn(marker, oid, strcspn(oid, "/")));
 
-	json_decref(marker);
-	return result;
+	return is_needed(pg, json_object_getn(marker, oid, strcspn(oid, "/")));
 }
 
 int
@@ -152,7 +144,7 @@ tablespace_disks_check(const struct postgres *pg, char *errmsg)
 
 		if (readlink(walk.path, target, sizeof(target) - 1) <= 0)
 			continue;
-		if (json_is_true(json_object_get(entry, "replaced")))
+		if (json_flag(entry, "replaced"))
 			result = fail(errmsg,
 			    "tablespace directory \"%s\" was moved to another "
 			    "disk during replay, so its files are incomplete",

@@ -14,6 +14,7 @@
 #include "core/mutant.h"
 #include "core/shorten.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "page_catalog.h"
@@ -516,7 +517,7 @@ compare_list(struct peer_session *s, struct page_record *record)
 {
 	struct page_cursor own = { 0 }, other = { 0 };
 	const char *path = PATH_JOIN(s->pg->data_dir, PAGE_LIST_FILE);
-	char *buffer = malloc(FETCH_BYTES);
+	SCOPED_FREE char *buffer = allocate(FETCH_BYTES);
 	struct page_list_head head;
 	int result;
 
@@ -534,7 +535,6 @@ compare_list(struct peer_session *s, struct page_record *record)
 		(void)fclose(own.stream);
 	if (other.stream != NULL)
 		(void)fclose(other.stream);
-	free(buffer);
 	return result;
 }
 

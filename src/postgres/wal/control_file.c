@@ -274,8 +274,7 @@ control_file_read(const char *data_dir, struct control_file *control,
 		result = errno == ENOENT ? 1 : -1;
 		file_fail(errmsg, "read file", path);
 	}
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	(void)control_file_parse(control);
 	return result;
 }
@@ -347,8 +346,7 @@ control_file_store_checksums(const char *data_dir, bool is_on, char *errmsg)
 	    file_write_all(fd, control.bytes, sizeof(control.bytes)) != 0 ||
 	    fsync(fd) != 0)
 		result = file_fail(errmsg, "write file", path);
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	return result;
 }
 

@@ -25,8 +25,7 @@ next_is_begun(const char *directory, struct wal_range file,
 	if (fd == -1)
 		fd = wal_open_segment(directory, next, ".partial");
 	fd = wal_check_begun(fd, next, system_identifier, &header);
-	if (fd != -1)
-		close(fd);
+	file_close(fd);
 	return fd != -1;
 }
 

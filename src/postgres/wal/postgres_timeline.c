@@ -16,34 +16,26 @@
 
 #include "core/mutant.h"
 #include "core/wal_end.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "lib/text_buffer.h"
 #include "postgres/wal_reader.h"
 
 #define WAL_START	0x1000000u	/* where initdb begins */
 #define RESERVED	"never used: reserved by failoverd"
 #define WAL_PAGE	8192	/* more than the header of any record */
 
-/* The last line of a history; false if none is one. */
-static bool
-parse_history(const char *text, uint32_t *parent, lsn_t *begin)
-{
-	bool found = false;
-
-	while (timeline_history_next(&text, parent, begin))
-		found = true;
-	return found;
-}
-
 int
 postgres_timeline_begin(const struct postgres *pg, uint32_t timeline,
     uint32_t *parent, lsn_t *begin, char *errmsg)
 {
 	const char *path = HISTORY_PATH(pg->data_dir, timeline);
-	char *text;
-	int result = 0;
+	SCOPED_FREE char *text = NULL;
+	const char *rest;
+	bool found = false;
 
 	*parent = 0;
 	begin->value = 0;
@@ -51,11 +43,11 @@ postgres_timeline_begin(const struct postgres *pg, uint32_t timeline,
 		return 0;
 	if (file_load(path, &text, errmsg) != 0)
 		return -1;
-	if (!parse_history(text, parent, begin))
-		result = fail(errmsg, "timeline history file \"%.300s\" does "
-		    "not name a parent timeline", path);
-	free(text);
-	return result;
+	/* The last line counts. */
+	for (rest = text; timeline_history_next(&rest, parent, begin);)
+		found = true;
+	return found ? 0 : fail(errmsg, "timeline history file \"%.300s\" does "
+	    "not name a parent timeline", path);
 }
 
 /* Is what stands for timeline harmless: does it fork below replay_lsn? */
@@ -77,34 +69,6 @@ check_history(const struct postgres *pg, uint32_t timeline, lsn_t replay_lsn,
 	return POSTGRES_HISTORY_AHEAD;
 }
 
-/*
- * Where the planted histories fork: as low as the current timeline allows,
- * so that no standby on it, however far behind, can follow one by mistake.
- */
-static int
-planted_fork(const struct postgres *pg, uint32_t current, lsn_t replay_lsn,
-    char **ancestors, lsn_t *fork, char *errmsg)
-{
-	const char *path = HISTORY_PATH(pg->data_dir, current);
-	uint32_t parent;
-
-	*ancestors = NULL;
-	fork->value = WAL_START;
-	if (current > 1) {
-		if (file_load(path, ancestors, errmsg) != 0)
-			return -1;
-		if (!parse_history(*ancestors, &parent, fork)) {
-			free(*ancestors);
-			*ancestors = NULL;
-			return fail(errmsg, "timeline history file \"%.300s\" "
-			    "does not name a parent timeline", path);
-		}
-	}
-	if (fork->value >= replay_lsn.value)
-		fork->value = replay_lsn.value - 1;
-	return 0;
-}
-
 static int
 plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
     const char *ancestors, lsn_t fork, char *errmsg)
@@ -114,25 +78,19 @@ plant_one(const struct postgres *pg, uint32_t timeline, uint32_t current,
 	    "pg_wal/xlogtemp.failoverd");
 	struct file_writing how = { .mode = file_mode_in(pg->data_dir),
 	    .inherit = true, .temporary = temporary };
-	char *text;
+	struct text_buffer out = { 0 };
+	SCOPED_FREE char *text = NULL;
 	char lsn[LSN_TEXT_MAX];
-	size_t size, len;
-	int result;
 
-	len = ancestors == NULL ? 0 : strlen(ancestors);
-	size = len + 256;
-	text = malloc(size);
-	if (text == NULL)
-		return fail(errmsg, "out of memory");
-	snprintf(text, size, "%s%s%u\t%s\t" RESERVED "\n",
-	    ancestors == NULL ? "" : ancestors,
-	    len > 0 && ancestors[len - 1] != '\n' ? "\n" : "", current,
+	text_add(&out, "%s", ancestors == NULL ? "" : ancestors);
+	text_end_line(&out);
+	text_add(&out, "%u\t%s\t" RESERVED "\n", current,
 	    lsn_format(fork, lsn));
+	if ((text = text_finish(&out, errmsg)) == NULL)
+		return -1;
 	how.bytes = text;
 	how.len = strlen(text);
-	result = file_write(HISTORY_PATH(pg->data_dir, timeline), &how, errmsg);
-	free(text);
-	return result;
+	return file_write(HISTORY_PATH(pg->data_dir, timeline), &how, errmsg);
 }
 
 int
@@ -140,10 +98,10 @@ postgres_plant_histories(const struct postgres *pg, uint32_t current,
     uint32_t expected, lsn_t replay_lsn, char *errmsg)
 {
 	const char *path = HISTORY_PATH(pg->data_dir, expected);
-	char *ancestors = NULL;
-	uint32_t timeline;
+	SCOPED_FREE char *ancestors = NULL;
+	uint32_t timeline, parent;
 	int result = 0;
-	lsn_t fork;
+	lsn_t fork = { WAL_START };
 
 	if (current == 0 || expected <= current || replay_lsn.value < 2)
 		return fail(errmsg, "could not prepare timeline %u: the "
@@ -153,9 +111,17 @@ postgres_plant_histories(const struct postgres *pg, uint32_t current,
 		    "already exists", expected, path);
 	if (expected == current + 1)
 		return 0;
-	if (planted_fork(pg, current, replay_lsn, &ancestors, &fork,
-	    errmsg) != 0)
+	/*
+	 * The planted histories fork as low as the current timeline allows, so
+	 * that no standby on it, however far behind, can follow one by mistake.
+	 */
+	if (current > 1 &&
+	    (file_load(HISTORY_PATH(pg->data_dir, current), &ancestors,
+	    errmsg) != 0 ||
+	    postgres_timeline_begin(pg, current, &parent, &fork, errmsg) != 0))
 		return -1;
+	if (fork.value >= replay_lsn.value)
+		fork.value = replay_lsn.value - 1;
 	for (timeline = current + 1; timeline < expected && result == 0;
 	    timeline++) {
 		if (access(HISTORY_PATH(pg->data_dir, timeline), F_OK) == 0)
@@ -165,7 +131,6 @@ postgres_plant_histories(const struct postgres *pg, uint32_t current,
 			result = plant_one(pg, timeline, current, ancestors,
 			    fork, errmsg);
 	}
-	free(ancestors);
 	return result;
 }
 
@@ -331,17 +296,17 @@ postgres_drop_dead_ends(const struct postgres *pg,
 	return drop_stray_copies(pg, newest, errmsg);
 }
 
-static int
+static void
 wal_path(const struct postgres *pg, uint32_t timeline, uint64_t number,
-    uint64_t segment_bytes, char *path, char *errmsg)
+    uint64_t segment_bytes, char path[PATH_BUFFER_SIZE])
 {
 	/* Any byte names the file, but LSN 0 would name the history. */
 	const struct wal_range file = { .timeline = timeline,
 	    .from = { number * segment_bytes + 1 } };
-	char name[8 + WAL_NAME_MAX] = "pg_wal/";
+	char name[WAL_NAME_MAX];
 
-	wal_name(file, (uint32_t)segment_bytes, name + strlen(name));
-	return path_store(path, pg->data_dir, name, errmsg);
+	path_format(path, "%s/pg_wal/%s", pg->data_dir,
+	    wal_name(file, (uint32_t)segment_bytes, name));
 }
 
 /* Is there anything in it? */
@@ -358,7 +323,7 @@ postgres_cut_wal(const struct postgres *pg, uint64_t segment_bytes,
     uint32_t timeline, lsn_t fork, char *errmsg)
 {
 	uint64_t offset;
-	char path[CONF_PATH_MAX], page[WAL_PAGE];
+	char path[PATH_BUFFER_SIZE], page[WAL_PAGE];
 	size_t len = sizeof(page);
 	int fd, result = 0;
 	ssize_t got;
@@ -366,9 +331,7 @@ postgres_cut_wal(const struct postgres *pg, uint64_t segment_bytes,
 	if (segment_bytes == 0)
 		return fail(errmsg, "the WAL segment size is unknown");
 	offset = fork.value % segment_bytes;
-	if (wal_path(pg, timeline, fork.value / segment_bytes, segment_bytes,
-	    path, errmsg) != 0)
-		return -1;
+	wal_path(pg, timeline, fork.value / segment_bytes, segment_bytes, path);
 	fd = open(path, O_RDWR | O_CLOEXEC);
 	if (fd == -1)
 		return errno == ENOENT ? 0 :
@@ -393,18 +356,17 @@ bool
 postgres_has_wal_beyond(const struct postgres *pg,
     const struct postgres_control *control, uint32_t timeline, lsn_t fork)
 {
-	char path[CONF_PATH_MAX], page[WAL_PAGE_BYTES_MAX], errmsg[ERRMSG_MAX];
+	char path[PATH_BUFFER_SIZE], page[WAL_PAGE_BYTES_MAX];
+	char errmsg[ERRMSG_MAX];
 	uint64_t offset, begin, address;
 	ssize_t len;
 	int fd;
 
-	if (control->segment_bytes == 0 || control->page_bytes < 1024 ||
-	    control->page_bytes > WAL_PAGE_BYTES_MAX ||
-	    file_exists(HISTORY_PATH(pg->data_dir, timeline + 1), errmsg) !=
-		0 ||
-	    wal_path(pg, timeline, fork.value / control->segment_bytes,
-		control->segment_bytes, path, errmsg) != 0)
+	if (check_sizes(control, errmsg) != 0 ||
+	    file_exists(HISTORY_PATH(pg->data_dir, timeline + 1), errmsg) != 0)
 		return true;
+	wal_path(pg, timeline, fork.value / control->segment_bytes,
+	    control->segment_bytes, path);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd == -1)
 		return errno != ENOENT;
@@ -436,22 +398,21 @@ checkpoint_bytes(const struct postgres *pg,
 {
 	const uint64_t at = control->checkpoint_lsn.value;
 	const uint64_t page = at - at % control->page_bytes;
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
+	char path[PATH_BUFFER_SIZE];
 	uint64_t header[2] = { 0 };
 	uint32_t len = 0;
 	bool known;
-	int fd = -1;
+	int fd;
 
-	if (wal_path(pg, control->timeline, at / control->segment_bytes,
-	    control->segment_bytes, path, errmsg) == 0)
-		fd = open(path, O_RDONLY | O_CLOEXEC);
+	wal_path(pg, control->timeline, at / control->segment_bytes,
+	    control->segment_bytes, path);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
 	known = fd != -1 && pread(fd, header, sizeof(header),
 	    (off_t)(page % control->segment_bytes)) ==
 	    (ssize_t)sizeof(header) && header[1] == page &&
 	    pread(fd, &len, sizeof(len), (off_t)(at %
 	    control->segment_bytes)) == (ssize_t)sizeof(len);
-	if (fd != -1)
-		close(fd);
+	file_close(fd);
 	if (known && len >= CHECKPOINT_BYTES(13) && len <= CHECKPOINT_BYTES_MAX)
 		return len;
 	return CHECKPOINT_BYTES(pg->major);
@@ -510,8 +471,7 @@ received_bytes(const char *path, uint64_t begin,
 		len = pread(fd, page, control->page_bytes, (off_t)last);
 		whole = len == (ssize_t)control->page_bytes;
 	}
-	if (fd != -1)
-		close(fd);
+	file_close(fd);
 	if (!whole)
 		return fail(errmsg, "could not read all of file \"%.300s\"; "
 		    "leaving it unchanged", path);
@@ -536,7 +496,7 @@ mend_first_file(const struct postgres *pg, uint32_t timeline, bool undo,
     const struct postgres_control *control, char *errmsg)
 {
 	uint64_t segment_bytes = control->segment_bytes;
-	char path[CONF_PATH_MAX], before[CONF_PATH_MAX];
+	char path[PATH_BUFFER_SIZE], before[PATH_BUFFER_SIZE];
 	uint64_t number, begin, received, received_before;
 	uint32_t parent;
 	lsn_t fork;
@@ -549,10 +509,8 @@ mend_first_file(const struct postgres *pg, uint32_t timeline, bool undo,
 	begin = number * segment_bytes;
 	if (fork.value == begin && !undo)
 		return 0;
-	if (wal_path(pg, timeline, number, segment_bytes, path,
-	    errmsg) != 0 || wal_path(pg, parent, number, segment_bytes,
-	    before, errmsg) != 0)
-		return -1;
+	wal_path(pg, timeline, number, segment_bytes, path);
+	wal_path(pg, parent, number, segment_bytes, before);
 	found = file_exists(path, errmsg);
 	if (found < 0 || (found == 0 && !undo))
 		return found;

@@ -23,7 +23,7 @@
 struct wal_dirs {
 	const struct postgres *pg;
 	uint64_t system_identifier;
-	char wal[CONF_PATH_MAX], aside[CONF_PATH_MAX];
+	const char *wal, *aside;
 };
 
 /* A sorted list of the files in one directory that the archive is missing. */
@@ -31,18 +31,6 @@ struct wal_listing {
 	struct wal_range *files;
 	size_t count, room;
 };
-
-static int
-find_dirs(const struct postgres *pg, uint64_t system_identifier,
-    struct wal_dirs *dirs, char *errmsg)
-{
-	dirs->pg = pg;
-	dirs->system_identifier = system_identifier;
-	if (path_store(dirs->wal, pg->data_dir, "pg_wal", errmsg) != 0)
-		return -1;
-	return path_store(dirs->aside, pg->state_dir, UNARCHIVED_DIRECTORY,
-	    errmsg);
-}
 
 static const struct archive_gap *
 lack_of(const struct archive_gaps *lacks, struct wal_range file)
@@ -180,11 +168,12 @@ postgres_find_unarchived(const struct postgres *pg,
     struct unarchived_search *search, char *errmsg)
 {
 	struct wal_listing in_wal = { 0 }, aside = { 0 };
-	struct wal_dirs dirs;
+	const struct wal_dirs dirs = { pg, search->system_identifier,
+		PATH_JOIN(pg->data_dir, "pg_wal"),
+		PATH_JOIN(pg->state_dir, UNARCHIVED_DIRECTORY) };
 	int result = -1;
 
-	if (find_dirs(pg, search->system_identifier, &dirs, errmsg) == 0 &&
-	    list_lacking(dirs.wal, &search->wanted, &in_wal, errmsg) == 0 &&
+	if (list_lacking(dirs.wal, &search->wanted, &in_wal, errmsg) == 0 &&
 	    search_in(&dirs, &in_wal, false, search, errmsg) == 0 &&
 	    list_lacking(dirs.aside, &search->wanted, &aside, errmsg) == 0)
 		result = search_in(&dirs, &aside, true, search, errmsg);
@@ -221,14 +210,12 @@ keep_file(const struct wal_dirs *dirs, const struct archive_gaps *lacks,
     struct wal_range file, char *errmsg)
 {
 	const char *part = PATH_JOIN(dirs->aside, ".part");
-	char from[CONF_PATH_MAX], to[CONF_PATH_MAX];
 	char name[WAL_NAME_MAX];
+	const char *from = PATH_JOIN(dirs->wal,
+	    wal_name(file, lacks->segment_bytes, name));
+	const char *to = PATH_JOIN(dirs->aside, name);
 	int good;
 
-	wal_name(file, lacks->segment_bytes, name);
-	if (path_store(from, dirs->wal, name, errmsg) != 0 ||
-	    path_store(to, dirs->aside, name, errmsg) != 0)
-		return -1;
 	if (access(to, F_OK) == 0)
 		return 1;
 	good = is_good(dirs, lacks, file, errmsg);
@@ -251,16 +238,15 @@ postgres_keep_unarchived(const struct postgres *pg,
 {
 	struct wal_listing listing = { 0 };
 	char errmsg[ERRMSG_MAX];
-	struct wal_dirs dirs;
+	const struct wal_dirs dirs = { pg, keep->system_identifier,
+		PATH_JOIN(pg->data_dir, "pg_wal"),
+		PATH_JOIN(pg->state_dir, UNARCHIVED_DIRECTORY) };
 	int result;
 	size_t i;
 
 	if (keep->lacking.count == 0)
 		return;
-	result = find_dirs(pg, keep->system_identifier, &dirs, errmsg);
-	if (result == 0)
-		result = list_lacking(dirs.wal, &keep->lacking, &listing,
-		    errmsg);
+	result = list_lacking(dirs.wal, &keep->lacking, &listing, errmsg);
 	for (i = 0; i < listing.count && result >= 0; i++) {
 		result = keep_file(&dirs, &keep->lacking, listing.files[i],
 		    errmsg);

@@ -22,7 +22,7 @@
  * A reader for the WAL pages of one timeline.  It keeps the last segment open.
  */
 struct wal_pages {
-	char directory[CONF_PATH_MAX];
+	const char *directory;
 	uint64_t system_identifier;
 	uint32_t timeline, segment_bytes;
 	int fd; /* -1 = no segment is open */
@@ -34,8 +34,7 @@ struct wal_pages {
 static void
 close_segment(struct wal_pages *pages)
 {
-	if (pages->fd != -1)
-		close(pages->fd);
+	file_close(pages->fd);
 	pages->fd = -1;
 }
 
@@ -176,17 +175,6 @@ find_newest_segment(struct wal_pages *pages, uint32_t timeline,
 }
 
 static int
-open_pages(struct wal_pages *pages, const struct postgres *pg,
-    uint64_t system_identifier, struct wal_tail *tail, char *errmsg)
-{
-	memset(tail, 0, sizeof(*tail));
-	memset(pages, 0, sizeof(*pages));
-	pages->system_identifier = system_identifier;
-	pages->fd = -1;
-	return path_store(pages->directory, pg->data_dir, "pg_wal", errmsg);
-}
-
-static int
 close_pages(struct wal_pages *pages, const struct postgres *pg,
     struct wal_tail *tail, char *errmsg)
 {
@@ -222,13 +210,15 @@ int
 postgres_find_wal_tail(const struct postgres *pg, uint64_t system_identifier,
     uint32_t timeline, lsn_t from, struct wal_tail *tail, char *errmsg)
 {
-	struct wal_pages pages;
+	struct wal_pages pages = { .directory = PATH_JOIN(pg->data_dir,
+				       "pg_wal"),
+		.system_identifier = system_identifier,
+		.fd = -1 };
 	struct wal_range newest;
 	int result = 0;
 	uint64_t end;
 
-	if (open_pages(&pages, pg, system_identifier, tail, errmsg) != 0)
-		return -1;
+	memset(tail, 0, sizeof(*tail));
 	find_newest_segment(&pages, timeline, &newest);
 	end = newest.timeline != 0 && lsn_is_known(from) ?
 	    end_of_run(&pages, newest.timeline, from) :
@@ -262,12 +252,14 @@ postgres_find_wal_record(const struct postgres *pg, uint64_t system_identifier,
     char *errmsg)
 {
 	const lsn_t last_byte = { limit.value - 1 };
-	struct wal_pages pages;
+	struct wal_pages pages = { .directory = PATH_JOIN(pg->data_dir,
+				       "pg_wal"),
+		.system_identifier = system_identifier,
+		.fd = -1 };
 	struct wal_range newest;
 	int result = 0;
 
-	if (open_pages(&pages, pg, system_identifier, tail, errmsg) != 0)
-		return -1;
+	memset(tail, 0, sizeof(*tail));
 	find_newest_segment(&pages, 0, &newest);
 	if (newest.timeline != 0 && lsn_is_known(limit) &&
 	    open_segment_at(&pages,

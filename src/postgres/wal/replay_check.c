@@ -97,7 +97,7 @@ replay_check_is_later_prepare(const char *name, uint32_t next_xid)
 
 struct backup_replay {
 	const struct postgres_control *control;
-	char wal_dir[CONF_PATH_MAX];
+	const char *wal_dir;
 	lsn_t redo;
 	uint32_t next_xid; /* 0 until the backup's checkpoint has been read */
 	struct replay_check check;
@@ -160,7 +160,8 @@ int
 replay_check_backup(const struct postgres *pg,
     const struct postgres_control *control, const char **hazard, char *errmsg)
 {
-	struct backup_replay backup = { .control = control };
+	struct backup_replay backup = { .control = control,
+		.wal_dir = PATH_JOIN(pg->data_dir, "pg_wal") };
 	struct wal_reader reader = { .open = open_segment,
 		.visit = note_record,
 		.arg = &backup,
@@ -170,9 +171,8 @@ replay_check_backup(const struct postgres *pg,
 	char *label = NULL;
 
 	*hazard = NULL;
-	if (path_store(backup.wal_dir, pg->data_dir, "pg_wal", errmsg) != 0 ||
-	    file_load(PATH_JOIN(pg->data_dir, "backup_label"), &label, errmsg) <
-		0)
+	if (file_load(PATH_JOIN(pg->data_dir, "backup_label"), &label, errmsg) <
+	    0)
 		return -1;
 	if (label != NULL)
 		(void)backup_label_start(label, &backup.redo);

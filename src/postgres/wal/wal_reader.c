@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "core/mutant.h"
+#include "lib/allocate.h"
 #include "lib/conf.h"
 #include "lib/crc32c.h"
 #include "lib/fail.h"
@@ -303,8 +304,7 @@ wal_check_begun(int fd, struct wal_range file, uint64_t system_identifier,
 	    first->page_bytes <= WAL_PAGE_BYTES_MAX &&
 	    wal_is_segment_size(first->page_bytes))
 		return fd;
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	errno = error;
 	return -1;
 }
@@ -374,11 +374,8 @@ read_segment(struct wal_reading *r, int fd, struct wal_range file)
 int
 wal_reader_run(struct wal_reader *reader, lsn_t from, char *errmsg)
 {
-	struct wal_reading *r = calloc(1, sizeof(*r));
-	int rc;
+	SCOPED_FREE struct wal_reading *r = allocate(sizeof(*r));
 
-	if (r == NULL)
-		return fail(errmsg, "out of memory");
 	r->reader = reader;
 	r->from = from;
 	r->errmsg = errmsg;
@@ -404,8 +401,6 @@ wal_reader_run(struct wal_reader *reader, lsn_t from, char *errmsg)
 	/* Without its link, the length may be that of an old record. */
 	reader->is_cut_off = r->left > 0 && r->start != 0 && r->previous != 0 &&
 	    (r->header_len < WAL_RECORD_HEADER || is_linked(r));
-	rc = r->result < 0 ? -1 : 0;
 	free(r->body);
-	free(r);
-	return rc;
+	return r->result < 0 ? -1 : 0;
 }
