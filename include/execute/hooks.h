@@ -48,7 +48,7 @@ struct hooks;
 struct json_t;
 struct local;
 
-/* NULL: out of memory; every function takes that as "there are none". */
+/* Every function takes NULL in place of the result as "there are none". */
 struct hooks *hooks_new(struct local *local);
 /* Kills what runs. */
 void	hooks_free(struct hooks *hooks);

@@ -7,7 +7,6 @@
  * changes.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "archive_internal.h"
 #include "core/backup_outcome.h"
@@ -88,8 +87,6 @@ search(struct execute *ex)
 	struct unarchived_work *work = execute_work_new(ex,
 	    TASK_FIND_UNARCHIVED, sizeof(*work));
 
-	if (work == NULL)
-		return;
 	work->mark = archiver->mark;
 	archived_missing(state, &work->lacking);
 	work->crowded = ex->server->disks.space[SPACE_STATE].level == SPACE_OUT;

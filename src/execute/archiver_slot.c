@@ -109,15 +109,13 @@ gave_up(struct work *work)
 	ex->archive->archiver.slot.wants_room = true;
 }
 
-static bool
+static void
 give_up(struct execute *ex, lsn_t end)
 {
 	struct give_up_work *work = execute_work_new(ex, TASK_GIVE_UP_WAL,
 	    sizeof(*work));
 	char lsn[LSN_TEXT_MAX];
 
-	if (work == NULL)
-		return false;
 	log_warning("archive",
 	    "the WAL disk is nearly full; no longer keeping unarchived WAL "
 	    "before %s",
@@ -126,7 +124,6 @@ give_up(struct execute *ex, lsn_t end)
 	ex->archive->archiver.slot.gave_up = ex->local->now;
 	work->segment_bytes = ex->local->state.archived.segment_bytes;
 	execute_work(&work->work, "abandon unarchived WAL", gave_up);
-	return true;
 }
 
 /* Returns true if free space has been measured since WAL was last abandoned. */
@@ -163,8 +160,10 @@ archiver_slot_turn(struct execute *ex)
 	needed = lsn_max(needed, archiver->slot.given_up);
 	oldest = lsn_max(needed, disks->wal_from);
 	keep = archive_keep_from(&disks->space[SPACE_WAL], oldest, end, bytes);
-	if (keep.value > oldest.value && has_seen_room(ex))
-		return give_up(ex, keep);
+	if (keep.value > oldest.value && has_seen_room(ex)) {
+		give_up(ex, keep);
+		return true;
+	}
 	/*
 	 * Even a slot that is already at the wanted LSN may have to be
 	 * advanced, because it can approach max_slot_wal_keep_size.

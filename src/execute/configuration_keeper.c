@@ -18,6 +18,7 @@
 #include "core/shorten.h"
 #include "execute/execute.h"
 #include "execute/text_fetch.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/log.h"
 #include "postgres/postgres_fallback.h"
@@ -236,10 +237,8 @@ static void
 begin_job(struct configuration_keeper *keeper)
 {
 	const struct local *local = keeper->server->local;
-	struct keeper_job *job = calloc(1, sizeof(*job));
+	struct keeper_job *job = allocate(sizeof(*job));
 
-	if (job == NULL)
-		return;
 	keeper->busy = true;
 	job->keeper = keeper;
 	job->pg = keeper->server->pg;

@@ -22,6 +22,7 @@
 #include "execute/execute.h"
 #include "execute/text_fetch.h"
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/json_text.h"
 
@@ -266,12 +267,13 @@ settings_answered(void *arg, const char *error, int row_count, int column_count,
 }
 
 static void
-begin_round(struct drift_watch *watch, struct drift_round *round)
+begin_round(struct drift_watch *watch)
 {
 	struct server *server = watch->keeper->server;
 	const struct local *local = server->local;
 	const struct reign *reign = state_reign(&local->state);
 	const char *params[1] = { server->pg.owned_file };
+	struct drift_round *round = allocate(sizeof(*round));
 	struct report own = { 0 };
 
 	execute_fill_report(server->execute, &own);
@@ -368,7 +370,6 @@ drift_watch_turn(struct drift_watch *watch)
 	const bool open = state_phase(&local->state) == REIGN_OPEN;
 	const bool is_first = needs_first_scan(watch);
 	const bool able = is_first || (open && is_answering(server));
-	struct drift_round *round;
 
 	if (open)
 		forget_if_outdated(watch, local);
@@ -379,13 +380,12 @@ drift_watch_turn(struct drift_watch *watch)
 	watch->begun++;
 	free(watch->summary);
 	watch->summary = NULL;
-	round = able ? malloc(sizeof(*round)) : NULL;
-	if (round == NULL) {
+	if (!able) {
 		watch->ended = watch->summarized = watch->begun;
 		return;
 	}
 	watch->due = monotime_add_ms(local->now, is_first ? SOON_MS : ROUND_MS);
-	begin_round(watch, round);
+	begin_round(watch);
 }
 
 uint64_t

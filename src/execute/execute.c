@@ -10,11 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "archive_internal.h"
 #include "execute/member_address.h"
 #include "execute_archive.h"
 #include "core/mutant.h"
 #include "execute_duty.h"
 #include "execute_handover.h"
+#include "handover_internal.h"
+#include "lib/allocate.h"
 #include "lib/log.h"
 #include "lib/stop_point.h"
 #include "execute_primary.h"
@@ -22,6 +25,10 @@
 #include "execute_standby.h"
 #include "execute_start.h"
 #include "execute_upgrade.h"
+#include "primary_internal.h"
+#include "rejoin_internal.h"
+#include "standby_internal.h"
+#include "start_internal.h"
 
 #define BUSY_SAID_MS	2000	/* a step that takes longer is named in status */
 
@@ -517,44 +524,19 @@ static const struct server_callbacks callbacks = {
 	.stops_alone = gate_close
 };
 
-static bool
-new_parts(struct execute *ex)
-{
-	return (ex->archive = archive_part_new()) != NULL &&
-	    (ex->start = start_part_new()) != NULL &&
-	    (ex->primary = primary_part_new()) != NULL &&
-	    (ex->standby = standby_part_new()) != NULL &&
-	    (ex->rejoin = rejoin_part_new()) != NULL &&
-	    (ex->handover = handover_part_new()) != NULL &&
-	    (ex->upgrade = upgrade_part_new()) != NULL &&
-	    (ex->dispatcher = calloc(1, sizeof(*ex->dispatcher))) != NULL;
-}
-
-static void
-free_with_parts(struct execute *ex)
-{
-	free(ex->archive);
-	free(ex->start);
-	free(ex->primary);
-	free(ex->standby);
-	free(ex->rejoin);
-	free(ex->handover);
-	free(ex->upgrade);
-	free(ex->dispatcher);
-	free(ex);
-}
-
 struct execute *
 execute_new(struct server *server)
 {
-	struct execute *ex = calloc(1, sizeof(*ex));
+	struct execute *ex = allocate(sizeof(*ex));
 
-	if (ex == NULL)
-		return NULL;
-	if (!new_parts(ex)) {
-		free_with_parts(ex);
-		return NULL;
-	}
+	ex->archive = allocate(sizeof(*ex->archive));
+	ex->start = allocate(sizeof(*ex->start));
+	ex->primary = allocate(sizeof(*ex->primary));
+	ex->standby = allocate(sizeof(*ex->standby));
+	ex->rejoin = allocate(sizeof(*ex->rejoin));
+	ex->handover = allocate(sizeof(*ex->handover));
+	ex->upgrade = upgrade_part_new();
+	ex->dispatcher = allocate(sizeof(*ex->dispatcher));
 	ex->server = server;
 	ex->local = server->local;
 	ex->lease = server->lease;
@@ -578,7 +560,15 @@ execute_free(struct execute *ex)
 	archiver_end(ex);
 	upgrade_end(ex);
 	ex->local->world->drop_alarm(ex->local->world, &ex->again);
-	free_with_parts(ex);
+	free(ex->archive);
+	free(ex->start);
+	free(ex->primary);
+	free(ex->standby);
+	free(ex->rejoin);
+	free(ex->handover);
+	free(ex->upgrade);
+	free(ex->dispatcher);
+	free(ex);
 }
 
 bool

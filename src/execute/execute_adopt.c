@@ -36,8 +36,6 @@ adopt_begin(struct execute *ex)
 		return;
 	}
 	adopt = execute_work_new(ex, TASK_ADOPT, sizeof(*adopt));
-	if (adopt == NULL)
-		return;
 	adopt->state = ex->local->state;
 	start_fill(&adopt->work, &adopt->files, ex->order.upstream_id, &ssn);
 	execute_work(&adopt->work, "adopt", adopted);
@@ -58,8 +56,6 @@ adopt_end(struct execute *ex, bool keep)
 	struct end_work *end = execute_work_new(ex, TASK_END_ADOPTION,
 	    sizeof(*end));
 
-	if (end == NULL)
-		return;
 	end->keep = keep;
 	adopt_fill_servers(ex, &end->servers);
 	execute_work(&end->work, "finish adoption", ended);

@@ -6,7 +6,6 @@
  * promotion that follows it.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "archive_internal.h"
@@ -17,12 +16,6 @@
 
 #define RELOADS_RESTORE	14	/* before, restore_command takes a start */
 #define SLOTS_EVERY_MS	1000
-
-struct archive_part *
-archive_part_new(void)
-{
-	return calloc(1, sizeof(struct archive_part));
-}
 
 void
 archive_forget(struct execute *ex)

@@ -8,8 +8,6 @@
 #include "execute_internal.h"
 
 /* ---- execute_archive.c ---- */
-/* Returns NULL if out of memory.  The result is released with free(). */
-struct archive_part *archive_part_new(void);
 /* Discards the state that applied only to the previous postmaster. */
 void archive_forget(struct execute *ex);
 /*

@@ -43,8 +43,6 @@ checksums_step(struct execute *ex, const char *why)
 	    sizeof(*work));
 
 	(void)why;
-	if (work == NULL)
-		return;
 	work->work.outlasts_order = true;
 	work->progress = checksums_begin(ex);
 	execute_work(&work->work, "add data checksums", added);

@@ -211,8 +211,6 @@ prepare(struct execute *ex)
 		return;
 	}
 	clone = execute_work_new(ex, TASK_PREPARE_CLONE, sizeof(*clone));
-	if (clone == NULL)
-		return;
 	memcpy(clone->password, password, sizeof(password));
 	clone->major = ex->local->state.pg_major;
 	clone->replace = part->clone.options.replace;
@@ -317,8 +315,6 @@ clone_finish(struct execute *ex, const char *name)
 		return;
 	}
 	finish = execute_work_new(ex, TASK_FINISH_COPY, sizeof(*finish));
-	if (finish == NULL)
-		return;
 	start_fill(&finish->work, &finish->files, ex->order.upstream_id, &ssn);
 	/* Nobody is to go by what the directory was. */
 	guarded_forget_control(ex->server);
@@ -416,8 +412,6 @@ clone_end(struct execute *ex, bool keep)
 	struct end_work *end = execute_work_new(ex, TASK_END_CLONE,
 	    sizeof(*end));
 
-	if (end == NULL)
-		return;
 	end->major = ex->local->state.pg_major;
 	end->keep = keep;
 	execute_work(&end->work, "finalize or undo the clone", remove_done);

@@ -78,10 +78,9 @@ accept_if_ordered(struct execute *ex)
 	if (doubt->kind == DOUBT_NONE ||
 	    monotime_before(ex->local->now, ex->start->accept_at) ||
 	    ((ex->order.kind != ORDER_PROMOTE || !ex->server->guarded) &&
-		!doubt_is_accepted(&ex->local->state, doubt)) ||
-	    (work = execute_work_new(ex, TASK_ACCEPT_FILES, sizeof(*work))) ==
-		NULL)
+		!doubt_is_accepted(&ex->local->state, doubt)))
 		return;
+	work = execute_work_new(ex, TASK_ACCEPT_FILES, sizeof(*work));
 	work->outlasts_order = true;
 	execute_work(work, "accept the changed files", accepted);
 }

@@ -15,6 +15,7 @@
 #include "core/rejoin.h"
 #include "core/wal_end.h"
 #include "execute/wal_check.h"
+#include "lib/allocate.h"
 #include "lib/log.h"
 #include "lib/marker.h"
 #include "start_internal.h"
@@ -71,8 +72,7 @@ gate_close(struct execute *ex)
 		return;
 	ex->start->gate.closed = ex->start->gate.known = true;
 	ex->start->gate.recovered = (lsn_t){ 0 };
-	if ((work = calloc(1, sizeof(*work))) == NULL)
-		return;
+	work = allocate(sizeof(*work));
 	work->state_dir = ex->local->conf.state_dir;
 	if (!local_begin(ex->local, &work->task, TASK_CLOSE_GATE, close_run,
 	    close_done))

@@ -7,8 +7,6 @@
  * coordinator.
  */
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "core/handover_steps.h"
 #include "core/mutant.h"
@@ -155,8 +153,6 @@ take(struct execute *ex)
 		return;
 	}
 	work = execute_work_new(ex, TASK_TAKE, sizeof(*work));
-	if (work == NULL)
-		return;
 	work->state = ex->local->state;
 	work->timeline = primary ? ex->order.timeline : 0;
 	work->work.outlasts_order = true;
@@ -181,19 +177,16 @@ moved(struct work *work)
 	    work->task.errmsg);
 }
 
-/*
- * Starts the task.  Returns false if it is too early to retry, or out of
- * memory.
- */
+/* Starts the task.  Returns false if it is too early to retry. */
 static bool
 move(struct execute *ex, enum task_kind kind, const char *name)
 {
 	struct window_record record;
 	struct give_work *work;
 
-	if (monotime_before(ex->local->now, ex->handover->retry_at) ||
-	    (work = execute_work_new(ex, kind, sizeof(*work))) == NULL)
+	if (monotime_before(ex->local->now, ex->handover->retry_at))
 		return false;
+	work = execute_work_new(ex, kind, sizeof(*work));
 	work->leads = ex->order.leads || ex->order.kind == ORDER_PRIMARY;
 	work->keeps_certificate =
 	    server_ca_was_asked_for(&ex->local->state.settings);
@@ -335,12 +328,6 @@ handover_turn(struct execute *ex)
 }
 
 /* ---- state ---- */
-
-struct handover_part *
-handover_part_new(void)
-{
-	return calloc(1, sizeof(struct handover_part));
-}
 
 void
 handover_fill_report(const struct execute *ex, struct report *report)

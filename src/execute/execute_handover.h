@@ -10,8 +10,6 @@
 #include "execute_internal.h"
 
 /* ---- execute_handover.c ---- */
-/* Returns NULL if out of memory.  The result is released with free(). */
-struct handover_part *handover_part_new(void);
 /*
  * Takes the next step of an adoption or of handing PostgreSQL back.  Returns
  * true if the order's own steps must be skipped in this main loop iteration.

@@ -22,8 +22,6 @@ work_of(struct execute *ex, enum task_kind kind)
 {
 	struct hba_work *hba = execute_work_new(ex, kind, sizeof(*hba));
 
-	if (hba == NULL)
-		return NULL;
 	start_fill_addresses(ex, &hba->addresses);
 	return &hba->work;
 }
@@ -79,14 +77,13 @@ checked(struct execute *ex, const char *error, int row_count,
 	struct hba_run *run = &ex->start->hba;
 	const char *path = ex->server->pg.user_hba_file;
 	unsigned long line;
-	struct work *work;
 
 	/* It is tried again: nobody has judged it. */
-	if (error != NULL || column_count != 3 || (work = work_of(ex,
-	    row_count == 0 ? TASK_KEEP_HBA : TASK_RESTORE_HBA)) == NULL)
+	if (error != NULL || column_count != 3)
 		return;
 	if (row_count == 0) {
-		execute_work(work, "accept the new pg_hba.conf", kept);
+		execute_work(work_of(ex, TASK_KEEP_HBA),
+		    "accept the new pg_hba.conf", kept);
 		return;
 	}
 	line = rows[0] != NULL ? strtoul(rows[0], NULL, 10) : 0;
@@ -95,7 +92,8 @@ checked(struct execute *ex, const char *error, int row_count,
 	snprintf(run->found, sizeof(run->found), "line %lu of \"%.120s\" is "
 	    "invalid (%.60s); the previous pg_hba.conf stays in effect", line,
 	    path, rows[1] != NULL ? rows[1] : "");
-	execute_work(work, "restore the previous pg_hba.conf", back_done);
+	execute_work(work_of(ex, TASK_RESTORE_HBA),
+	    "restore the previous pg_hba.conf", back_done);
 }
 
 static void
@@ -128,7 +126,6 @@ hba_turn(struct execute *ex)
 {
 	struct hba_run *run = &ex->start->hba;
 	uint64_t stamp = ex->server->disks.hba_stamp;
-	struct work *work;
 
 	/* Behind the gate the user's part is not in force at all. */
 	if (ex->in_force.gated || gate_is_closed(ex))
@@ -137,13 +134,11 @@ hba_turn(struct execute *ex)
 	    (monotime_diff_ms(ex->local->now, run->tried) < 1000 ||
 	    (!run->answering && (stamp == 0 || stamp == run->judged))))
 		return false;
-	work = work_of(ex, TASK_TRY_HBA);
-	if (work == NULL)
-		return false;
 	run->answering |= run->asked;
 	run->asked = false;
 	run->stamp = stamp;
 	run->tried = ex->local->now;
-	execute_work(work, "install pg_hba.conf for validation", tried);
+	execute_work(work_of(ex, TASK_TRY_HBA),
+	    "install pg_hba.conf for validation", tried);
 	return true;
 }

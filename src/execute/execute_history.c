@@ -23,10 +23,9 @@ execute_timeline_begin(struct execute *ex, uint32_t timeline, lsn_t *begin)
 	*begin = ex->history.begin;
 	if (ex->history.known && ex->history.timeline == timeline)
 		return true;
-	if (ex->busy != NULL ||
-	    (history = execute_work_new(ex, TASK_READ_HISTORY,
-		 sizeof(*history))) == NULL)
+	if (ex->busy != NULL)
 		return false;
+	history = execute_work_new(ex, TASK_READ_HISTORY, sizeof(*history));
 	history->timeline = timeline;
 	execute_work(&history->work, "read the timeline history", history_done);
 	return false;

@@ -16,7 +16,7 @@
  *	execute.c	chooses the next step, together with execute_duty.c
  *
  * From archive/ to handover/, each folder has its interface in execute_NAME.h
- * and its state in NAME_internal.h, which no other folder includes.
+ * and its state in NAME_internal.h, which only execute.c includes as well.
  */
 #ifndef FAILOVERD_EXECUTE_INTERNAL_H
 #define FAILOVERD_EXECUTE_INTERNAL_H

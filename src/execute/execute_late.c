@@ -275,8 +275,6 @@ late_search(struct execute *ex)
 	if (run->search.timeline == 0)
 		return;
 	late = execute_work_new(ex, TASK_FIND_LATE_COMMITS, sizeof(*late));
-	if (late == NULL)
-		return;
 	late->search = run->search;
 	execute_work(&late->work, "look for commits that the primary lacks",
 	    searched);

@@ -5,7 +5,6 @@
  * until then no SQL can be run.  The files then stand in for the probe's sample, so
  * that the standby can be sealed and promoted.
  */
-#include "lib/log.h"
 #include "standby_internal.h"
 
 #define READ_EVERY_MS 1000
@@ -62,8 +61,6 @@ locked_read_files(struct execute *ex, replay_end_fn *then)
 	struct replay_end_work *read = execute_work_new(ex,
 	    TASK_FIND_REPLAY_END, sizeof(*read));
 
-	if (read == NULL)
-		return;
 	read->then = then;
 	execute_work(&read->work, "read the WAL position from the files",
 	    files_read);

@@ -83,10 +83,9 @@ pause_turn(struct execute *ex, const struct report *report)
 	}
 	/* One that somebody has paused may come to such a place later. */
 	if (pause_needs_restart(ex) || (!monotime_is_never(run->looked) &&
-	    monotime_diff_ms(ex->local->now, run->looked) < LOOK_EVERY_MS) ||
-	    (work = execute_work_new(ex, TASK_READ_NEEDS,
-	    sizeof(struct needs_work))) == NULL)
+	    monotime_diff_ms(ex->local->now, run->looked) < LOOK_EVERY_MS))
 		return false;
+	work = execute_work_new(ex, TASK_READ_NEEDS, sizeof(struct needs_work));
 	run->looked = ex->local->now;
 	execute_work(work, "read the settings that replay requires",
 	    needs_read);

@@ -23,12 +23,6 @@
 #define NO_LOGIN_TRIGGERS						\
 	"ALTER ROLE " REPLICATION_ROLE " SET event_triggers = off"
 
-struct primary_part *
-primary_part_new(void)
-{
-	return calloc(1, sizeof(struct primary_part));
-}
-
 void
 primary_forget(struct execute *ex)
 {
@@ -178,8 +172,6 @@ make_verifier(struct execute *ex)
 	    sizeof(*role));
 	char errmsg[ERRMSG_MAX];
 
-	if (role == NULL)
-		return;
 	if (execute_read_password(ex, role->password, errmsg) != 0) {
 		try_later(ex, "replication role", errmsg);
 		free(role);

@@ -11,8 +11,6 @@
 #include "execute_internal.h"
 
 /* ---- execute_primary.c ---- */
-/* Returns NULL if out of memory.  The result is released with free(). */
-struct primary_part *primary_part_new(void);
 /* Discards the state that applied only to the previous postmaster. */
 void primary_forget(struct execute *ex);
 /*

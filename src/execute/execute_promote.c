@@ -50,8 +50,6 @@ write_files(struct execute *ex)
 	struct ssn ssn = ssn_of_promotion(&ex->order.sync);
 	struct report report;
 
-	if (promotion == NULL)
-		return;
 	start_fill(&promotion->work, &promotion->files, 0, &ssn);
 	/* It stands empty since the seal; only the list is another. */
 	promotion->files.need_not_last = true;
@@ -118,7 +116,6 @@ static void
 call_promote(struct execute *ex)
 {
 	struct server *server = ex->server;
-	struct work *work;
 
 	server->armed = true;
 	server->armed_epoch = ex->order.epoch;
@@ -126,9 +123,9 @@ call_promote(struct execute *ex)
 	if (!locked_needs_files(ex))
 		execute_sql(ex, "promote PostgreSQL", SQL_PROMOTE,
 		    PROBE_SQL_PROMOTE, 0, NULL, 5000, called);
-	else if ((work = execute_work_new(ex, TASK_SIGNAL_PROMOTION,
-	    sizeof(*work))) != NULL)
-		execute_work(work, "promote PostgreSQL", signalled);
+	else
+		execute_work(execute_work_new(ex, TASK_SIGNAL_PROMOTION,
+		    sizeof(struct work)), "promote PostgreSQL", signalled);
 }
 
 static void
@@ -183,8 +180,6 @@ find_fork(struct execute *ex)
 	struct history_work *history = execute_work_new(ex, TASK_READ_HISTORY,
 	    sizeof(*history));
 
-	if (history == NULL)
-		return;
 	history->timeline = ex->server->promote.opened_timeline;
 	history->follows_promotion = true;
 	execute_work(&history->work, "read the new timeline's history",

@@ -74,8 +74,6 @@ go_back(struct execute *ex, const char *config_file)
 	struct go_back_work *back = execute_work_new(ex, TASK_GO_BACK,
 	    sizeof(*back));
 
-	if (back == NULL)
-		return;
 	snprintf(back->config_file, sizeof(back->config_file), "%s",
 	    config_file);
 	execute_work(&back->work, "restore previous configuration",
@@ -113,8 +111,7 @@ answered(struct execute *ex, const char *error, int row_count, int column_count,
 		    "valid; reloading again");
 		reload = execute_work_new(ex, TASK_RELOAD_AGAIN,
 		    sizeof(*reload));
-		if (reload != NULL)
-			execute_work(reload, "reload the configuration",
+		execute_work(reload, "reload the configuration",
 			    reloaded);
 		break;
 	case REFUSAL_WORK_AROUND:

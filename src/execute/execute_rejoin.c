@@ -1,18 +1,10 @@
 /*
  * execute_rejoin.c - gathers the facts about the data directory for execute.c.
  */
-#include <stdlib.h>
-
 #include "core/shorten.h"
 #include "rejoin_internal.h"
 
 #define CHECK_AGAIN_MS 500
-
-struct rejoin_part *
-rejoin_part_new(void)
-{
-	return calloc(1, sizeof(struct rejoin_part));
-}
 
 static void
 read_markers(struct execute *ex)

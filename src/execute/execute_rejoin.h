@@ -12,8 +12,6 @@
 struct former_servers;
 
 /* ---- execute_rejoin.c ---- */
-/* Returns NULL if out of memory.  The result is released with free(). */
-struct rejoin_part *rejoin_part_new(void);
 /* Fills in the rejoin plan and the facts that the marker files show. */
 void rejoin_gather(struct execute *ex, struct step_facts *f);
 /* Returns the reason why the marker files could not be read, or "". */

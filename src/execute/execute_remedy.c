@@ -86,10 +86,9 @@ examine(struct execute *ex)
 
 	if (run->watch.found.trouble == TROUBLE_NONE ||
 	    ex->order.kind != ORDER_FOLLOW || !guarded_is_running(ex->server) ||
-	    monotime_before(ex->local->now, run->examine_at) ||
-	    (work = execute_work_new(ex, TASK_EXAMINE_STALL, sizeof(*work))) ==
-		NULL)
+	    monotime_before(ex->local->now, run->examine_at))
 		return;
+	work = execute_work_new(ex, TASK_EXAMINE_STALL, sizeof(*work));
 	run->examine_at = monotime_add_ms(ex->local->now,
 	    remedy_wait_ms(&ex->local->state, TROUBLE_STALLED, 1) / 3);
 	work->stall = run->stall;

@@ -47,8 +47,6 @@ restored_take(struct execute *ex)
 	if (start_failed_within(ex, AGAIN_MS))
 		return;
 	work = execute_work_new(ex, TASK_TAKE_RESTORED, sizeof(*work));
-	if (work == NULL)
-		return;
 	work->restore = ex->local->state.restore;
 	work->work.outlasts_order = true;
 	guarded_forget_control(ex->server);

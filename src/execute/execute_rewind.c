@@ -121,8 +121,6 @@ judge(struct execute *ex)
 	struct stage_work *stage = execute_work_new(ex, TASK_PLACE_STAGE,
 	    sizeof(*stage));
 
-	if (stage == NULL)
-		return;
 	/* Nobody is to go by what the directory was. */
 	guarded_forget_control(ex->server);
 	ex->history.known = false;
@@ -338,8 +336,6 @@ rewind_begin(struct execute *ex)
 	if (is_too_early(ex))
 		return;
 	rewind = execute_work_new(ex, TASK_PREPARE_REWIND, sizeof(*rewind));
-	if (rewind == NULL)
-		return;
 	if (!clone_source(ex, rewind->host, sizeof(rewind->host), rewind->port,
 	    sizeof(rewind->port))) {
 		free(rewind);

@@ -50,8 +50,6 @@ write_files(struct execute *ex, uint32_t upstream_id)
 	struct ssn ssn = ssn_of_standby();
 	struct files_work *rewrite = start_rewrite_new(ex, upstream_id, &ssn);
 
-	if (rewrite == NULL)
-		return;
 	rewrite->files.new_timeline = true;
 	/* There may be no slot, and under a seal no WAL is removed. */
 	if (upstream_id != 0 && upstream_id != ex->order.join_id)
@@ -418,10 +416,4 @@ seal_stopped(struct execute *ex)
 		return;
 	execute_result(ex, ORDER_DONE, "%s", "");
 	local_ask_turn(ex->local, TURN_REPORT);
-}
-
-struct standby_part *
-standby_part_new(void)
-{
-	return calloc(1, sizeof(struct standby_part));
 }

@@ -7,8 +7,6 @@
 #include "execute_internal.h"
 
 /* ---- execute_seal.c ---- */
-/* Returns NULL if out of memory.  The result is released with free(). */
-struct standby_part *standby_part_new(void);
 /* Takes the next step to seal a running standby. */
 void seal_turn(struct execute *ex);
 /*

@@ -369,8 +369,6 @@ start_postgres(struct execute *ex, bool standby, uint32_t upstream_id,
 	    awaits_virtual_ip(ex, standby))
 		return;
 	start = execute_work_new(ex, TASK_START, sizeof(*start));
-	if (start == NULL)
-		return;
 	if (wal_check_awaits_link(ex->server, &ex->order))
 		upstream_id = 0;
 	start_fill(&start->work, &start->files, upstream_id, ssn);
@@ -423,8 +421,7 @@ start_rewrite_new(struct execute *ex, uint32_t upstream_id,
 	struct files_work *rewrite = execute_work_new(ex, TASK_REWRITE,
 	    sizeof(*rewrite));
 
-	if (rewrite != NULL)
-		start_fill(&rewrite->work, &rewrite->files, upstream_id, ssn);
+	start_fill(&rewrite->work, &rewrite->files, upstream_id, ssn);
 	return rewrite;
 }
 
@@ -449,8 +446,6 @@ start_rewrite(struct execute *ex, uint32_t upstream_id, const struct ssn *ssn)
 		return;
 	rewrite = start_rewrite_new(ex, upstream_id, ssn != NULL ? ssn :
 	    &ex->in_force.sync.files);
-	if (rewrite == NULL)
-		return;
 	/* It may be one that this program did not write. */
 	if (ssn == NULL)
 		memcpy(rewrite->files.sync_text, ex->in_force.sync_text,
@@ -479,12 +474,6 @@ start_is_reloaded(const struct execute *ex)
 }
 
 /* ---- state ---- */
-
-struct start_part *
-start_part_new(void)
-{
-	return calloc(1, sizeof(struct start_part));
-}
 
 void
 start_forget(struct execute *ex)

@@ -14,8 +14,6 @@ struct wal_cut {
 };
 
 /* ---- execute_start.c ---- */
-/* Returns NULL if out of memory.  The result is released with free(). */
-struct start_part *start_part_new(void);
 /* Discards the state that applied only to the previous postmaster. */
 void start_forget(struct execute *ex);
 void start_fill_report(const struct execute *ex, struct report *report);
@@ -38,7 +36,7 @@ void start_rewrite(struct execute *ex, uint32_t upstream_id,
     const struct ssn *ssn);
 /*
  * Returns the task that start_rewrite() would run, for a caller that has its
- * own completion callback.  Returns NULL if out of memory.
+ * own completion callback.
  */
 struct files_work *start_rewrite_new(struct execute *ex, uint32_t upstream_id,
     const struct ssn *ssn);

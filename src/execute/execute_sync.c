@@ -172,9 +172,7 @@ write_list(struct execute *ex)
 	STOP_POINT(ex->local->conf.state_dir, "sync-list-ordered");
 	run_sync_setting(&ex->in_force.sync, &ssn);
 	rewrite = start_rewrite_new(ex, 0, &ssn);
-	if (rewrite != NULL)
-		execute_work(&rewrite->work, "set synchronous_standby_names",
-		    written);
+	execute_work(&rewrite->work, "set synchronous_standby_names", written);
 }
 
 static void

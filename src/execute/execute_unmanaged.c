@@ -37,8 +37,6 @@ end_stray(struct execute *ex, const struct procfs_entry *process)
 	struct stray_work *stray = execute_work_new(ex, TASK_KILL_STRAY,
 	    sizeof(*stray));
 
-	if (stray == NULL)
-		return;
 	log_error("fence", "PostgreSQL in \"%s\" has outlived its guard, or "
 	    "was started outside failoverd (process %d): killing it",
 	    ex->server->pg.data_dir, (int)process->pid);
@@ -102,8 +100,6 @@ stray_turn(struct execute *ex)
 	    part->stray_looked) < ex->local->state.settings.heartbeat_ms)
 		return;
 	look = execute_work_new(ex, TASK_FIND_STRAY, sizeof(*look));
-	if (look == NULL)
-		return;
 	look->work.task.done = look_done;
 	part->stray_looked = ex->local->now;
 	part->stray_looking = world->begin(world, &look->work.task) == 0;

@@ -15,6 +15,7 @@
 #include "execute/work_upgrade.h"
 #include "execute_primary.h"
 #include "execute_rejoin.h"
+#include "lib/allocate.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
 
@@ -52,7 +53,7 @@ struct upgrade_part {
 struct upgrade_part *
 upgrade_part_new(void)
 {
-	return calloc(1, sizeof(struct upgrade_part));
+	return allocate(sizeof(struct upgrade_part));
 }
 
 /* ---- the marker ---- */

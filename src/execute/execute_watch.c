@@ -61,10 +61,9 @@ watch_turn(struct execute *ex, bool watched)
 		guarded_read_control(server);
 	if (run->looking ||
 	    monotime_diff_ms(ex->local->now, run->looked) <
-		ex->local->state.settings.heartbeat_ms * 3 / 4 ||
-	    (work = execute_work_new(ex, TASK_FIND_POSTMASTER,
-		 sizeof(*work))) == NULL)
+		ex->local->state.settings.heartbeat_ms * 3 / 4)
 		return;
+	work = execute_work_new(ex, TASK_FIND_POSTMASTER, sizeof(*work));
 	work->work.task.done = found;
 	run->looked = ex->local->now;
 	run->looking = world->begin(world, &work->work.task) == 0;

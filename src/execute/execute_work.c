@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "execute_internal.h"
-#include "lib/log.h"
+#include "lib/allocate.h"
 
 static void
 step_begins(struct execute *ex, const char *name)
@@ -40,12 +40,8 @@ go_on(struct execute *ex)
 void *
 execute_work_new(struct execute *ex, enum task_kind kind, size_t size)
 {
-	struct work *work = calloc(1, size);
+	struct work *work = allocate(size);
 
-	if (work == NULL) {
-		log_error("act", "out of memory");
-		return NULL;
-	}
 	work->task.kind = kind;
 	work->task.run = work_run;
 	work->pg = ex->server->pg;

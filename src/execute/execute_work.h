@@ -12,7 +12,7 @@ struct execute;
 /*
  * Allocates a zeroed task of the given kind.  size is the size of the task's
  * struct, which must begin with a struct work.  Pass the result to
- * execute_work() or free().  Returns NULL if out of memory.
+ * execute_work() or free().
  */
 void *execute_work_new(struct execute *ex, enum task_kind kind, size_t size);
 /*

@@ -17,6 +17,7 @@
 
 #include "consensus/local.h"
 #include "core/shorten.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
@@ -413,7 +414,7 @@ begin(struct hook_run *run)
 static struct hook_run *
 new_run(struct hooks *hooks, enum hook hook, json_t *input)
 {
-	struct hook_run *run = calloc(1, sizeof(*run));
+	struct hook_run *run = allocate(sizeof(*run));
 	json_t *common = json_pack("{s:i,s:s,s:s,s:s,s:f}", "v", 1, "event",
 	    kinds[hook].name, "cluster", hooks->local->conf.cluster, "node",
 	    hooks->local->conf.node, "time",
@@ -421,10 +422,9 @@ new_run(struct hooks *hooks, enum hook hook, json_t *input)
 
 	json_object_update_missing(common, input);
 	json_decref(input);
-	if (run != NULL)
-		run->input = json_dumps(common, JSON_COMPACT);
+	run->input = json_dumps(common, JSON_COMPACT);
 	json_decref(common);
-	if (run == NULL || run->input == NULL) {
+	if (run->input == NULL) {
 		log_error("hook", "out of memory");
 		free(run);
 		return NULL;
@@ -677,12 +677,8 @@ hooks_veto(const struct hooks *hooks)
 struct hooks *
 hooks_new(struct local *local)
 {
-	struct hooks *hooks = calloc(1, sizeof(*hooks));
+	struct hooks *hooks = allocate(sizeof(*hooks));
 
-	if (hooks == NULL) {
-		log_error("hook", "out of memory");
-		return NULL;
-	}
 	hooks->local = local;
 	hooks->tail = &hooks->queue;
 	return hooks;

@@ -13,6 +13,7 @@
 #include "core/tags.h"
 #include "core/texts.h"
 #include "execute/member_address.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/clock.h"
 
@@ -280,9 +281,7 @@ logical_watch_turn(struct server *server)
 	    guarded_state(server) != PG_RUNNING)
 		return;
 	if (watch == NULL) {
-		if ((watch = server->logical = calloc(1, sizeof(*watch))) ==
-		    NULL)
-			return;
+		watch = server->logical = allocate(sizeof(*watch));
 		watch->server = server;
 	}
 	if (watch->rounds.busy ||

@@ -18,6 +18,7 @@
 #include "core/shorten.h"
 #include "core/state_upgrade.h"
 #include "execute/execute.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_access.h"
@@ -232,10 +233,8 @@ begin_job(struct rule_sharing *sharing, uint64_t situation, bool is_primary)
 {
 	const struct server *server = sharing->keeper->server;
 	const struct local *local = server->local;
-	struct sharing_job *job = malloc(sizeof(*job));
+	struct sharing_job *job = allocate(sizeof(*job));
 
-	if (job == NULL)
-		return;
 	*job = (struct sharing_job){ .sharing = sharing,
 		.asker = sharing->keeper->asker,
 		.situation = situation,

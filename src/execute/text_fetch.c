@@ -12,6 +12,7 @@
 
 #include "configuration/configuration.h"
 #include "configuration/configuration_messages.h"
+#include "lib/allocate.h"
 
 struct text_fetch {
 	const struct node_asker *asker;
@@ -80,13 +81,8 @@ void
 text_fetch(const struct node_asker *asker, const char *node, const char *cmd,
     json_t *args, text_fetch_fn *done, void *arg)
 {
-	struct text_fetch *fetch = malloc(sizeof(*fetch));
+	struct text_fetch *fetch = allocate(sizeof(*fetch));
 
-	if (fetch == NULL) {
-		json_decref(args);
-		done(arg, NULL);
-		return;
-	}
 	*fetch = (struct text_fetch){ .asker = asker,
 		.cmd = cmd,
 		.args = args,

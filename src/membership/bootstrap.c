@@ -17,6 +17,7 @@
 #include "bootstrap_repository.h"
 #include "core/texts.h"
 #include "execute/work_handover.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
@@ -605,22 +606,17 @@ begin_log(struct found *f)
 {
 	struct bootstrap *bootstrap = f->bootstrap;
 	struct store_identity identity;
-	struct command *command = malloc(sizeof(*command));
-	int result;
+	struct command command;
 
-	if (command == NULL)
-		return fail(f->errmsg, "out of memory");
 	bootstrap->server->pg = f->pg;
 	/* Of one that nobody has used nobody misses anything. */
 	if (!f->packaged)
 		bootstrap->adopt_stopped = f->stopped_at;
 	guarded_forget_control(bootstrap->server);
 	postgres_take_environment(&bootstrap->server->pg);
-	fill_bootstrap(f, command, &identity);
-	result = raftio_bootstrap(bootstrap->local->raftio, &identity, command,
-	    f->errmsg);
-	free(command);
-	if (result != 0)
+	fill_bootstrap(f, &command, &identity);
+	if (raftio_bootstrap(bootstrap->local->raftio, &identity, &command,
+	    f->errmsg) != 0)
 		return -1;
 	bootstrap->founded(bootstrap->arg);
 	return 0;
@@ -678,9 +674,7 @@ found_cluster(struct bootstrap *bootstrap, const struct settings *settings,
 		    "its peers", "Run failoverctl status.");
 		return;
 	}
-	f = calloc(1, sizeof(*f));
-	if (f == NULL)
-		return;
+	f = allocate(sizeof(*f));
 	f->bootstrap = bootstrap;
 	f->pg = bootstrap->server->pg;
 	f->conf = bootstrap->local->conf;

@@ -16,6 +16,7 @@
 #include "bootstrap_repository.h"
 #include "core/shorten.h"
 #include "execute/execute.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/log.h"
 #include "lib/marker.h"
@@ -167,9 +168,7 @@ bootstrap_monitor(struct bootstrap *bootstrap, bootstrap_ended_fn *ended,
 
 	if (!adopt_is_under_way(&bootstrap->server->pg))
 		return false;
-	watch = calloc(1, sizeof(*watch));
-	if (watch == NULL)
-		return false;
+	watch = allocate(sizeof(*watch));
 	watch->bootstrap = bootstrap;
 	watch->pg = bootstrap->server->pg;
 	watch->since = watch->fails_since = monotime_now();

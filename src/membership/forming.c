@@ -18,6 +18,7 @@
 #include "core/texts.h"
 #include "execute/execute.h"
 #include "host/service.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
@@ -453,12 +454,8 @@ struct forming *
 forming_new(const struct control_parts *parts, const char *failoverctl,
     char *errmsg)
 {
-	struct forming *f = calloc(1, sizeof(*f));
+	struct forming *f = allocate(sizeof(*f));
 
-	if (f == NULL) {
-		fail(errmsg, "out of memory");
-		return NULL;
-	}
 	f->parts = parts;
 	f->local = parts->local;
 	f->work.conf = f->local->conf;

@@ -12,6 +12,7 @@
 
 #include "core/shorten.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/child.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
@@ -101,10 +102,8 @@ void
 joining_relay(struct joining *joining, uint64_t id, const char *cmd,
     json_t *question)
 {
-	struct relayed_question *relayed = malloc(sizeof(*relayed));
+	struct relayed_question *relayed = allocate(sizeof(*relayed));
 
-	if (relayed == NULL)
-		return;
 	*relayed = (struct relayed_question){ joining->local, id };
 	node_ask(joining->asker, NULL, cmd, json_incref(question), relay_answer,
 	    relayed);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "lib/path.h"
@@ -149,9 +150,7 @@ member_hosts_save(struct member_hosts *hosts, struct local *local)
 
 	if (!hosts->unsaved || hosts->saving)
 		return;
-	work = calloc(1, sizeof(*work));
-	if (work == NULL)
-		return;
+	work = allocate(sizeof(*work));
 	work->hosts = hosts;
 	path_format(work->path, "%s/%s", local->conf.state_dir, FILE_NAME);
 	for (unsigned i = 0; i < MEMBERS_MAX; i++) {

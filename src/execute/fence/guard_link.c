@@ -26,6 +26,7 @@
 
 #include "guard/cgroup.h"
 #include "guard/procfs.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 
@@ -682,11 +683,7 @@ guard_kill_stray(const struct procfs_entry *postmaster, int timeout_ms,
 
 	link.status.postmaster_pid = postmaster->pid;
 	link.status.postmaster_start = postmaster->start;
-	link.page = calloc(1, sizeof(*link.page));
-	if (link.page == NULL) {
-		snprintf(errmsg, ERRMSG_MAX, "out of memory");
-		return -1;
-	}
+	link.page = allocate(sizeof(*link.page));
 	/* What cannot be read is gone, or is nobody's orphan. */
 	if (procfs_link(postmaster->pid, "exe", link.page->program,
 	    sizeof(link.page->program)) != 0 ||

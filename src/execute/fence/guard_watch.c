@@ -15,6 +15,7 @@
 #include "execute/lease_client.h"
 #include "guard/watchdog.h"
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "lib/path.h"
@@ -161,9 +162,7 @@ guarded_read_control(struct server *server)
 	    monotime_diff_ms(server->local->now, server->control_read) <
 	    CONTROL_AGAIN_MS))
 		return;
-	work = calloc(1, sizeof(*work));
-	if (work == NULL)
-		return;
+	work = allocate(sizeof(*work));
 	work->server = server;
 	work->pg = server->pg;
 	work->of = server->control_changes;
@@ -217,9 +216,9 @@ keep_kill_time(struct server *server)
 {
 	struct kill_time_work *work;
 
-	if (server->writing_kill_time ||
-	    (work = calloc(1, sizeof(*work))) == NULL)
+	if (server->writing_kill_time)
 		return;
+	work = allocate(sizeof(*work));
 	work->server = server;
 	path_format(work->path, "%s/%s",
 	    server->local->conf.state_dir, KILL_TIME_FILE);
@@ -427,9 +426,7 @@ guard_lost(void *arg, bool ended)
 	}
 	if (server->killing || !ended)
 		return;
-	work = calloc(1, sizeof(*work));
-	if (work == NULL)
-		return;
+	work = allocate(sizeof(*work));
 	log_error("guard", "the guard died; killing PostgreSQL, which must not "
 	    "run without its guard process");
 	work->server = server;
@@ -662,9 +659,9 @@ guarded_beat(struct server *server)
 		    "time");
 		return;
 	}
-	if (server->reading_stop ||
-	    (work = calloc(1, sizeof(*work))) == NULL)
+	if (server->reading_stop)
 		return;
+	work = allocate(sizeof(*work));
 	work->server = server;
 	work->pg = server->pg;
 	work->postmaster = (pid_t)server->status.postmaster_pid;

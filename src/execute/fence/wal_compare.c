@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "core/mutant.h"
+#include "lib/allocate.h"
 #include "postgres/postgres_wal_tail.h"
 #include "server_tasks.h"
 
@@ -299,10 +300,8 @@ static void
 begin_read(struct server *server, const struct agent_link *link, bool compare)
 {
 	const struct order *order = server->order;
-	struct wal_tail_work *work = calloc(1, sizeof(*work));
+	struct wal_tail_work *work = allocate(sizeof(*work));
 
-	if (work == NULL)
-		return;
 	work->server = server;
 	work->pg = server->pg;
 	work->system_identifier = server->local->state.system_identifier;

@@ -13,6 +13,7 @@
 
 #include "core/mutant.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "lib/path.h"
@@ -220,8 +221,9 @@ wal_memory_save(struct server *server)
 	wal_memory_format(&local->wal_memory, text);
 	memcpy(&wal->compared, &local->wal_memory, sizeof(wal->compared));
 	wal->is_saved = strcmp(text, wal->written) == 0;
-	if (wal->is_saved || (work = calloc(1, sizeof(*work))) == NULL)
+	if (wal->is_saved)
 		return;
+	work = allocate(sizeof(*work));
 	work->server = server;
 	path_format(work->path, "%s/%s", local->conf.state_dir,
 	    WAL_MEMORY_FILE);
