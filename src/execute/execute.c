@@ -207,7 +207,7 @@ static void
 do_read_control(struct execute *ex, const char *why)
 {
 	const char *error = ex->server->control_error;
-	const char *markers_error = rejoin_markers_error(ex);
+	const char *markers_error = ex->rejoin->markers.error;
 	/* The read is tried again, but a promotion must not wait for that. */
 	const uint8_t result = ex->order.kind == ORDER_SEAL ? ORDER_FAILED :
 	    ORDER_RUNNING;
@@ -377,7 +377,7 @@ take_up(struct execute *ex, const struct order *order)
 		    (unsigned long long)order->index);
 	pass_stop_points(ex, order);
 	if (ex->order.upstream_id != order->upstream_id)
-		rejoin_forget_errors(ex);
+		ex->rejoin->rewind.errors = 0;
 	ex->order = *order;
 	ex->run++;
 	ex->checksums.progress.must_stop = true;
@@ -478,7 +478,8 @@ execute_turn(struct execute *ex)
 		return;
 	}
 	stray_turn(ex);
-	rewind_watch(ex);
+	if (ex->rejoin->rewind.running)
+		clone_stop_if_silent(ex, false);
 	locked_turn(ex);
 	replay_turn(ex);
 	remedy_turn(ex);
@@ -638,7 +639,7 @@ execute_forget(struct execute *ex)
 	ex->checkpoint.done_index = 0;
 	ex->checkpoint.failed = false;
 	archive_forget(ex);
-	start_forget(ex);
+	ex->start->gate.recovered = (lsn_t){ 0 };
 	primary_forget(ex);
 }
 
@@ -658,18 +659,6 @@ execute_forget_epochs(struct execute *ex)
 }
 
 void
-execute_reload(struct execute *ex)
-{
-	start_reload(ex);
-}
-
-bool
-execute_is_reloaded(const struct execute *ex)
-{
-	return start_is_reloaded(ex);
-}
-
-void
 execute_conf_seen(struct execute *ex, bool refused)
 {
 	if (ex->dispatcher->conf_refused && !refused) {
@@ -678,12 +667,6 @@ execute_conf_seen(struct execute *ex, bool refused)
 		execute_reload(ex);
 	}
 	ex->dispatcher->conf_refused = refused;
-}
-
-bool
-execute_slots_pending(const struct execute *ex)
-{
-	return slots_pending(ex);
 }
 
 bool

@@ -1,11 +1,10 @@
 /*
  * execute_adopt.c - a standby that is there already becomes a member's.
  *
- * Only asks for it, and for the way back: the steps are work_adopt.c's.
+ * Only asks for it: the steps are work_adopt.c's.
  */
 #include <string.h>
 
-#include "lib/log.h"
 #include "rejoin_internal.h"
 
 static void
@@ -39,26 +38,6 @@ adopt_begin(struct execute *ex)
 	adopt->state = ex->local->state;
 	start_fill(&adopt->work, &adopt->files, ex->order.upstream_id, &ssn);
 	execute_work(&adopt->work, "adopt", adopted);
-}
-
-static void
-ended(struct work *work)
-{
-	if (work->task.result != 0)
-		log_error("clone", "%s", work->task.errmsg);
-	work->ex->markers_known = false;
-	guarded_forget_control(work->ex->server);
-}
-
-void
-adopt_end(struct execute *ex, bool keep)
-{
-	struct end_work *end = execute_work_new(ex, TASK_END_ADOPTION,
-	    sizeof(*end));
-
-	end->keep = keep;
-	adopt_fill_servers(ex, &end->servers);
-	execute_work(&end->work, "finish adoption", ended);
 }
 
 void

@@ -64,8 +64,6 @@ bool archiver_trial_turn(struct execute *ex);
 /* ---- execute_slots.c ---- */
 /* Returns true if a replication slot may have to be created or dropped. */
 bool slots_due(const struct execute *ex);
-/* Returns true if the primary has yet to create or drop a slot. */
-bool slots_pending(const struct execute *ex);
 void slots_make(struct execute *ex, bool standby);
 /*
  * Formats synchronized_standby_slots for that list: "failoverd_n2,failoverd_n3".

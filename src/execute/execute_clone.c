@@ -381,7 +381,9 @@ clone_turn(struct execute *ex)
 		clone_start_copy(ex);
 		break;
 	case CLONE_COPYING:
-		copy_watch(ex);
+		/* clone_command is the user's, and need not print anything. */
+		if (!part->clone.from_backup || part->clone.from_repository)
+			clone_stop_if_silent(ex, part->clone.done_bytes == 0);
 		break;
 	case CLONE_VERIFY:
 		clone_start_verify(ex);
@@ -403,16 +405,21 @@ remove_done(struct work *work)
 		log_error("clone", "%s", work->task.errmsg);
 	work->ex->markers_known = false;
 	guarded_forget_control(work->ex->server);
-	guarded_read_control(work->ex->server);
+	if (work->task.kind == TASK_END_CLONE)
+		guarded_read_control(work->ex->server);
 }
 
 void
-clone_end(struct execute *ex, bool keep)
+rejoin_conclude(struct execute *ex, bool keep)
 {
-	struct end_work *end = execute_work_new(ex, TASK_END_CLONE,
-	    sizeof(*end));
+	const bool adopted = ex->rejoin->markers.adopt;
+	struct end_work *end = execute_work_new(ex,
+	    adopted ? TASK_END_ADOPTION : TASK_END_CLONE, sizeof(*end));
 
 	end->major = ex->local->state.pg_major;
 	end->keep = keep;
-	execute_work(&end->work, "finalize or undo the clone", remove_done);
+	if (adopted)
+		adopt_fill_servers(ex, &end->servers);
+	execute_work(&end->work, adopted ? "finish adoption" :
+	    "finalize or undo the clone", remove_done);
 }

@@ -250,25 +250,18 @@ copy_failed(struct execute *ex, const struct child_result *result)
 	execute_again(ex, pause_ms);
 }
 
-int64_t
-clone_silence_ms(const struct execute *ex)
-{
-	return ex->local->state.settings.clone_timeout_ms * COPY_SILENCES;
-}
-
 /*
- * A hung source keeps its connection open, so without this timeout the copy
+ * A hung source keeps its connection open, so without this timeout the child
  * would wait forever.
  */
 void
-copy_watch(struct execute *ex)
+clone_stop_if_silent(struct execute *ex, bool awaits_checkpoint)
 {
 	struct clone_run *clone = &ex->rejoin->clone;
-	int64_t limit_ms = clone_silence_ms(ex) *
-	    (clone->done_bytes == 0 ? 2 : 1);
+	const int64_t limit_ms = ex->local->state.settings.clone_timeout_ms *
+	    COPY_SILENCES * (awaits_checkpoint ? 2 : 1);
 
-	/* clone_command is the user's, and need not print anything. */
-	if ((clone->from_backup && !clone->from_repository) || clone->syncing ||
+	if (clone->syncing ||
 	    monotime_diff_ms(ex->local->now, clone->heard) < limit_ms)
 		return;
 	snprintf(clone->error, sizeof(clone->error),

@@ -72,12 +72,6 @@ rejoin_gather(struct execute *ex, struct step_facts *f)
 	ex->rejoin->foreign = f->data_foreign;
 }
 
-const char *
-rejoin_markers_error(const struct execute *ex)
-{
-	return ex->rejoin->markers.error;
-}
-
 struct wal_cut
 rejoin_wal_cut(const struct execute *ex)
 {
@@ -141,23 +135,8 @@ rejoin_check_wal(struct execute *ex, const char *why)
 	}
 }
 
-void
-rejoin_conclude(struct execute *ex, bool keep)
-{
-	if (ex->rejoin->markers.adopt)
-		adopt_end(ex, keep);
-	else
-		clone_end(ex, keep);
-}
-
 bool
 rejoin_has_child(const struct execute *ex)
 {
 	return ex->rejoin->clone.child != NULL;
-}
-
-void
-rejoin_forget_errors(struct execute *ex)
-{
-	ex->rejoin->rewind.errors = 0;
 }

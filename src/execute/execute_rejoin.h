@@ -14,8 +14,6 @@ struct former_servers;
 /* ---- execute_rejoin.c ---- */
 /* Fills in the rejoin plan and the facts that the marker files show. */
 void rejoin_gather(struct execute *ex, struct step_facts *f);
-/* Returns the reason why the marker files could not be read, or "". */
-const char *rejoin_markers_error(const struct execute *ex);
 /* Returns where the WAL must be truncated before it can follow the primary. */
 struct wal_cut rejoin_wal_cut(const struct execute *ex);
 /*
@@ -25,12 +23,8 @@ struct wal_cut rejoin_wal_cut(const struct execute *ex);
 void rejoin_ask_for_clone(struct execute *ex, const char *why);
 /* Prepares the comparison of a node in doubt; see doubt.h. */
 void rejoin_check_wal(struct execute *ex, const char *why);
-/* Makes a clone or an adoption permanent if keep is true, or else undoes it. */
-void rejoin_conclude(struct execute *ex, bool keep);
 /* Returns true while a program is copying, verifying or rewinding the data. */
 bool rejoin_has_child(const struct execute *ex);
-/* Resets the count of failed rewinds after the upstream has changed. */
-void rejoin_forget_errors(struct execute *ex);
 
 /* ---- execute_plan.c ---- */
 /* Returns up to where this node's pages certainly have the cluster's history. */
@@ -45,6 +39,8 @@ void rejoin_fill_progress(const struct execute *ex, struct report *report);
 
 /* ---- execute_clone.c ---- */
 void clone_turn(struct execute *ex);
+/* Makes a clone or an adoption permanent if keep is true, or else undoes it. */
+void rejoin_conclude(struct execute *ex, bool keep);
 /* Stops the child process, if any, and discards the state of the clone. */
 void clone_forget(struct execute *ex);
 /*
@@ -68,8 +64,6 @@ void restored_take(struct execute *ex);
 void rewind_begin(struct execute *ex);
 /* Completes or cleans up an earlier rewind whose marker file still exists. */
 void rewind_judge(struct execute *ex);
-/* Stops a running rewind if its source has been silent for too long. */
-void rewind_watch(struct execute *ex);
 
 /* ---- execute_late.c ---- */
 /* Starts to look for late commits in this node's WAL; see late_commits.h. */

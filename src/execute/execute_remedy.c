@@ -140,7 +140,7 @@ carry_out(struct execute *ex, enum remedy remedy)
 	wake_all(ex);
 	if (remedy == REMEDY_RECONNECT) {
 		/* This has the connection string and the password written anew. */
-		start_reload(ex);
+		execute_reload(ex);
 		(void)execute_ask_postmaster(ex, TASK_END_RECEIVERS, &ask);
 		return;
 	}

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "execute/execute.h"
 #include "lib/log.h"
 #include "postgres/probe_sql.h"
 #include "start_internal.h"
@@ -25,7 +26,7 @@ reset_done(struct execute *ex, const char *error, int row_count,
 	}
 	if (execute_ask_postmaster(ex, TASK_RELOAD, &reload) != 0) {
 		error = reload.look.task.errmsg;
-		start_reload(ex);
+		execute_reload(ex);
 	} else {
 		part->taken_back++;
 		part->taken_back_us = local_wall_us(ex->local);

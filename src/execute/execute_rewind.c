@@ -185,22 +185,6 @@ rewind_line(void *arg, const char *line, bool is_error)
 	    part->progress.phase == REJOINING_SYNCING;
 }
 
-/* A source that hangs keeps its connection open. */
-void
-rewind_watch(struct execute *ex)
-{
-	struct clone_run *run = &ex->rejoin->clone;
-	int64_t limit_ms = clone_silence_ms(ex);
-
-	if (!ex->rejoin->rewind.running || run->syncing ||
-	    monotime_diff_ms(ex->local->now, run->heard) < limit_ms)
-		return;
-	snprintf(run->error, sizeof(run->error), "the source has sent nothing "
-	    "for %lld s", (long long)limit_ms / 1000);
-	run->heard = ex->local->now;
-	clone_stop_child(ex);
-}
-
 static void
 start_child(struct execute *ex, const struct rewind_work *rewind)
 {

@@ -14,6 +14,7 @@
 #include "core/sites.h"
 #include "core/tags.h"
 #include "core/texts.h"
+#include "execute/execute.h"
 #include "lib/log.h"
 #include "postgres/logical_slots.h"
 
@@ -83,7 +84,7 @@ slots_due(const struct execute *ex)
 }
 
 bool
-slots_pending(const struct execute *ex)
+execute_slots_pending(const struct execute *ex)
 {
 	return ex->order.kind == ORDER_PRIMARY && ex->server->guarded &&
 	    (ex->archive->slots.hash != slots_hash(ex) ||

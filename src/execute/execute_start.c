@@ -10,6 +10,7 @@
 #include "core/mutant.h"
 #include "core/offered_tls.h"
 #include "core/texts.h"
+#include "execute/execute.h"
 #include "execute/logical_watch.h"
 #include "execute/member_address.h"
 #include "execute/server_certificate.h"
@@ -454,7 +455,7 @@ start_rewrite(struct execute *ex, uint32_t upstream_id, const struct ssn *ssn)
 }
 
 void
-start_reload(struct execute *ex)
+execute_reload(struct execute *ex)
 {
 	struct start_part *part = ex->start;
 
@@ -465,7 +466,7 @@ start_reload(struct execute *ex)
 }
 
 bool
-start_is_reloaded(const struct execute *ex)
+execute_is_reloaded(const struct execute *ex)
 {
 	const struct start_part *part = ex->start;
 
@@ -474,12 +475,6 @@ start_is_reloaded(const struct execute *ex)
 }
 
 /* ---- state ---- */
-
-void
-start_forget(struct execute *ex)
-{
-	ex->start->gate.recovered = (lsn_t){ 0 };
-}
 
 void
 start_fill_report(const struct execute *ex, struct report *report)

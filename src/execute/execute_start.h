@@ -14,8 +14,6 @@ struct wal_cut {
 };
 
 /* ---- execute_start.c ---- */
-/* Discards the state that applied only to the previous postmaster. */
-void start_forget(struct execute *ex);
 void start_fill_report(const struct execute *ex, struct report *report);
 /*
  * Fills in the intended contents of owned.conf, pg_hba.conf and the passfile.
@@ -44,9 +42,6 @@ struct files_work *start_rewrite_new(struct execute *ex, uint32_t upstream_id,
 void start_wrote(struct execute *ex, const struct files *files);
 /* Returns a hash that changes when pg_hba.conf has to be rewritten. */
 uint64_t start_hba_hash(const struct execute *ex);
-/* These two implement execute_reload() and execute_is_reloaded(). */
-void start_reload(struct execute *ex);
-bool start_is_reloaded(const struct execute *ex);
 
 /* ---- execute_sync_text.c ---- */
 /* Returns the synchronous standbys that the order asks for. */

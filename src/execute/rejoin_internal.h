@@ -150,8 +150,6 @@ void plan_make(struct execute *ex, struct step_facts *f);
 void late_gather(struct execute *ex, struct step_facts *f);
 
 /* ---- execute_clone.c ---- */
-/* Removes the clone marker, and unless keep is true the copied data as well. */
-void clone_end(struct execute *ex, bool keep);
 /* Checks and configures the data directory after a copy or a rewind. */
 void clone_finish(struct execute *ex, const char *name);
 /* Fails the order with "what: detail", and calls clone_give_up(). */
@@ -169,13 +167,11 @@ bool clone_may_be_last(const struct execute *ex);
 
 /* ---- execute_copy.c ---- */
 void clone_start_copy(struct execute *ex);
-/* Stops a running copy if its source has been silent for too long. */
-void copy_watch(struct execute *ex);
+/* Stops a running copy or rewind if its source has been silent for too long. */
+void clone_stop_if_silent(struct execute *ex, bool awaits_checkpoint);
 /* Schedules another attempt at a failed copy, or fails the order. */
 void copy_failed(struct execute *ex, const struct child_result *result);
 void clone_start_verify(struct execute *ex);
-/* Returns how long the source of a copy or rewind may be silent. */
-int64_t clone_silence_ms(const struct execute *ex);
 /*
  * Finds the host and port of the order's source.  If there is no such address,
  * fails the order and returns false.
@@ -203,8 +199,6 @@ int backup_begin(struct execute *ex, child_done_fn *done, char *errmsg);
 /* ---- execute_adopt.c ---- */
 /* Takes over an existing standby.  On failure the standby is left as it was. */
 void adopt_begin(struct execute *ex);
-/* Makes the adoption permanent if keep is true, or else undoes it. */
-void adopt_end(struct execute *ex, bool keep);
 
 /* ---- execute_rewind.c ---- */
 /* Returns true if rewinding has failed so often that a new clone is needed. */

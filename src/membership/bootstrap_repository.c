@@ -108,11 +108,7 @@ run(const struct found_source *source, enum backup_verb verb, bool dry_run,
 static json_t *
 read_record(const struct postgres *pg)
 {
-	char path[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-
-	return path_store(path, pg->state_dir, RECORD, errmsg) != 0 ?
-	    NULL :
-	    json_load_file(path, 0, NULL);
+	return json_load_file(PATH_JOIN(pg->state_dir, RECORD), 0, NULL);
 }
 
 static int
@@ -131,12 +127,6 @@ write_record(const struct postgres *pg, json_t *plan, json_t *result,
 	return status;
 }
 
-static int
-remove_record(const char *state_dir, char *errmsg)
-{
-	return file_remove(PATH_JOIN(state_dir, RECORD), errmsg);
-}
-
 bool
 found_repository_was_begun(const struct conf *conf)
 {
@@ -146,7 +136,7 @@ found_repository_was_begun(const struct conf *conf)
 int
 found_repository_end(const struct conf *conf, char *errmsg)
 {
-	return remove_record(conf->state_dir, errmsg);
+	return file_remove(PATH_JOIN(conf->state_dir, RECORD), errmsg);
 }
 
 /*
@@ -221,7 +211,7 @@ remove_restored(const struct postgres *pg, const json_t *plan, char *errmsg)
 	    (postgres_stop_alone(&restored, STOP_MS, errmsg) != 0 ||
 		postgres_remove_data(&restored, errmsg) != 0))
 		return -1;
-	return remove_record(pg->state_dir, errmsg);
+	return file_remove(PATH_JOIN(pg->state_dir, RECORD), errmsg);
 }
 
 int
@@ -247,26 +237,21 @@ static int
 take_earlier_attempt(const struct found_source *source,
     const struct postgres *pg, json_t **result, char *errmsg)
 {
-	json_t *record = read_record(pg),
-	       *plan = json_object_get(record, "plan");
-	int status;
+	json_auto_t *record = read_record(pg);
+	json_t *plan = json_object_get(record, "plan");
 
-	if (json_object_get(record, "result") != NULL &&
-	    json_equal(plan, backup_request_read(source->order).plan)) {
-		report(source,
-		    "continuing with the data that an earlier attempt already "
-		    "restored");
-		status = postgres_stop_alone(pg, STOP_MS, errmsg);
-		if (status == 0)
-			*result = json_incref(json_object_get(record,
-			    "result"));
-	} else {
+	if (json_object_get(record, "result") == NULL ||
+	    !json_equal(plan, backup_request_read(source->order).plan)) {
 		report(source,
 		    "removing the data left by an earlier restore attempt");
-		status = remove_restored(pg, plan, errmsg);
+		return remove_restored(pg, plan, errmsg);
 	}
-	json_decref(record);
-	return status;
+	report(source,
+	    "continuing with the data that an earlier attempt already restored");
+	if (postgres_stop_alone(pg, STOP_MS, errmsg) != 0)
+		return -1;
+	*result = json_incref(json_object_get(record, "result"));
+	return 0;
 }
 
 static json_t *

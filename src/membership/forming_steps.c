@@ -3,7 +3,6 @@
  *
  * Only data that the attempt itself has made may be removed.
  */
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,6 +12,7 @@
 #include "core/texts.h"
 #include "core/typed.h"
 #include "forming_internal.h"
+#include "lib/allocate.h"
 #include "lib/child.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
@@ -133,9 +133,9 @@ static int
 check_configuration(struct forming_work *w)
 {
 	const char *path = w->conf.initial_config, *error;
-	char why[ERRMSG_MAX], *text;
-	json_t *file;
-	int result = 0;
+	SCOPED_FREE char *text = NULL;
+	json_auto_t *file = NULL;
+	char why[ERRMSG_MAX];
 
 	if (path[0] == '\0')
 		return 0;
@@ -146,11 +146,9 @@ check_configuration(struct forming_work *w)
 						     "errors"),
 	    0));
 	if (error != NULL)
-		result = fail(w->errmsg, "could not use initial_config: %s",
+		return fail(w->errmsg, "could not use initial_config: %s",
 		    error);
-	json_decref(file);
-	free(text);
-	return result;
+	return 0;
 }
 
 /* Without certificates, only its own host can read a peer's directory. */

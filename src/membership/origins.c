@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "execute/member_address.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/file.h"
 #include "lib/ip_address.h"
@@ -281,7 +282,7 @@ save(struct origins *origins)
 	origin_format(origins->table, text, sizeof(text));
 	origins->unsaved = false;
 	background_write(origins->local->loop, &origins->saving, "act",
-	    PATH_JOIN(origins->local->conf.state_dir, FILE_NAME), strdup(text));
+	    PATH_JOIN(origins->local->conf.state_dir, FILE_NAME), allocate_text(text));
 }
 
 /* Loads the saved addresses.  Called once, at agent startup. */

@@ -220,14 +220,6 @@ remove_next(const struct conf *conf, unsigned kind)
 		unlink(PATH_OF(conf, kind, i, NEXT));
 }
 
-/* Appends a PEM certificate to anchors, unless it is already there. */
-static void
-add_anchor(char anchors[ANCHORS_MAX], const char *text)
-{
-	if (text[0] != '\0' && strstr(anchors, text) == NULL)
-		text_append(anchors, ANCHORS_MAX, "%s", text);
-}
-
 /* Appends each certificate in text to anchors, skipping duplicates. */
 static void
 add_anchors(char anchors[ANCHORS_MAX], const char *text)
@@ -242,7 +234,8 @@ add_anchors(char anchors[ANCHORS_MAX], const char *text)
 			return;
 		memcpy(one, text, (size_t)(end - text));
 		one[end - text] = '\0';
-		add_anchor(anchors, one);
+		if (strstr(anchors, one) == NULL)
+			text_append(anchors, ANCHORS_MAX, "%s", one);
 		text = end;
 	}
 }
