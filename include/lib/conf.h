@@ -148,6 +148,8 @@ void	conf_take_live(struct conf *conf, const struct conf *after);
 
 /* Prints every key with its value and help, for `failoverd -T`. */
 void	conf_print(const struct conf *conf, void *stdio_file);
+/* Returns the same as a text, which the caller frees, or NULL. */
+char	*conf_describe(const struct conf *conf);
 
 /*
  * The path to use: option, $FAILOVERD_CONFIG, compiled-in default.  In place of a

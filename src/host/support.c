@@ -18,6 +18,7 @@
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/child_process.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
@@ -34,15 +35,6 @@ struct secrets {
 };
 
 /* ---- learning them ---- */
-
-static char *
-read_end(const char *path, size_t max, size_t *len)
-{
-	char *text = child_read_log(path, 0, max);
-
-	*len = text != NULL ? strlen(text) : 0;
-	return text;
-}
 
 static int
 learn_word(struct secrets *secrets, const char *word, size_t len)
@@ -72,12 +64,13 @@ learn_file(struct secrets *secrets, const char *path, bool fields,
 	int result = 0;
 	size_t len;
 
-	text = read_end(path, SECRET_FILE_MAX, &len);
+	text = child_read_log(path, 0, SECRET_FILE_MAX);
 	if (text == NULL && errno == ENOENT)
 		return 0;
 	if (text == NULL)
 		return fail(errmsg, "could not read \"%.300s\" to find the "
 		    "secrets that must be omitted: %s", path, strerror(errno));
+	len = strlen(text);
 	for (line = strtok_r(text, "\n", &save); line != NULL && result == 0;
 	    line = strtok_r(NULL, "\n", &save)) {
 		colon = fields ? strrchr(line, ':') : NULL;
@@ -136,13 +129,9 @@ learn_commands(struct secrets *secrets, const struct conf *conf)
 struct secrets *
 secrets_learn(const struct conf *conf, char *errmsg)
 {
-	struct secrets *secrets = calloc(1, sizeof(*secrets));
+	struct secrets *secrets = allocate(sizeof(*secrets));
 	char join_secret[SECRET_TEXT_MAX], ignored[ERRMSG_MAX];
 
-	if (secrets == NULL) {
-		(void)fail(errmsg, "out of memory");
-		return NULL;
-	}
 	if (conf_join_secret(conf, join_secret, ignored) == 0)
 		(void)learn_word(secrets, join_secret, strlen(join_secret));
 	learn_commands(secrets, conf);
@@ -243,25 +232,13 @@ static char *
 print_conf(const struct conf *conf)
 {
 	struct conf copy = *conf;
-	const struct {
-		char *text;
-		size_t size;
-	} values[] = {
-		{ copy.backup_repository, sizeof(copy.backup_repository) },
-		{ copy.backup_options, sizeof(copy.backup_options) },
-	};
-	char shown[HARMLESS_SIZE], *text = NULL;
-	size_t len;
-	FILE *memory = open_memstream(&text, &len);
+	char shown[HARMLESS_SIZE];
 
-	if (memory == NULL)
-		return NULL;
-	for (size_t i = 0; i < COUNT_OF(values); i++)
-		shorten_copy(values[i].text, values[i].size,
-		    harmless_command(values[i].text, shown));
-	conf_print(&copy, memory);
-	(void)fclose(memory);
-	return text;
+	shorten_copy(copy.backup_repository, sizeof(copy.backup_repository),
+	    harmless_command(conf->backup_repository, shown));
+	shorten_copy(copy.backup_options, sizeof(copy.backup_options),
+	    harmless_command(conf->backup_options, shown));
+	return conf_describe(&copy);
 }
 
 static char *

@@ -1,24 +1,20 @@
 /*
- * conf.c - failoverd.conf: one table of keys, and everything made from it.
+ * conf.c - failoverd.conf: the table of keys, and the reading of their values.
  *
- * Decides what a key may hold and whether the keys fit together.  Must never
- * guess: a key it does not know, a wrong type and a value out of range are
- * errors with file, line and key, because a setting that is silently ignored
- * is found out during a failover.
+ * Decides what a key may hold.  Must never guess: a key it does not know, a
+ * wrong type and a value out of range are errors with file, line and key,
+ * because a setting that is silently ignored is found out during a failover.
  */
 #include "lib/conf.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <libconfig.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
+#include "conf_keys.h"
 #include "conf_list.h"
 #include "core/sites.h"
 #include "core/texts.h"
@@ -28,44 +24,10 @@
 #include "lib/file.h"
 #include "lib/log.h"
 
-#ifndef FAILOVERD_CONF_PATH
-#define FAILOVERD_CONF_PATH	"/etc/failoverd/failoverd.conf"
-#endif
-
 #define STATE_DIR_MAX	400	/* room for the names of the files inside */
 #define TEXT_SIZE	CONF_LIST_MAX	/* of any one value */
 #define VALUE_MAX	(CONF_PEERS_MAX * (ADDRESS_MAX_LEN + 2))
 #define PEER_SEPARATORS	",; \t\r\n\"'"
-
-#define PORT_AGENT	"7432"
-#define PORT_POSTGRES	"5432"
-#define PORT_HTTP	"8008"
-
-enum value_type {
-	TYPE_NAME,		/* [a-z][a-z0-9-]{0,30} */
-	TYPE_AGENT,		/* host:port, port 7432 when left out */
-	TYPE_POSTGRES,		/* the same with 5432 */
-	TYPE_HTTP,		/* the same with 8008 */
-	TYPE_PATH,		/* absolute, no ".." */
-	TYPE_WORD,		/* no blanks, no quotes */
-	TYPE_TEXT,
-	TYPE_LEVEL,		/* of log.h */
-	TYPE_SITE,
-	TYPE_CHOICE,		/* auto, yes or no */
-	TYPE_TAGS,		/* "NAME=VALUE, NAME" */
-	TYPE_NAMES,		/* these two: conf_list.h */
-	TYPE_CLUSTERS,
-	TYPE_PEERS		/* list of TYPE_AGENT */
-};
-
-struct conf_key {
-	const char *path;
-	enum value_type type;
-	const char *fallback;	/* NULL = no default, must be given */
-	size_t min, max;	/* length in bytes; TYPE_PEERS: entries */
-	const char *help;
-	size_t offset;		/* in struct conf */
-};
 
 #define AT(member)	offsetof(struct conf, member)
 #define FIT(member)	(sizeof(((struct conf *)NULL)->member) - 1)
@@ -197,8 +159,8 @@ slot(struct conf *conf, const struct conf_key *key)
 	return (char *)conf + key->offset;
 }
 
-static const char *
-value_of(const struct conf *conf, const struct conf_key *key)
+const char *
+conf_key_value(const struct conf *conf, const struct conf_key *key)
 {
 	return (const char *)conf + key->offset;
 }
@@ -238,9 +200,8 @@ refuse_key(const char *path, char *errmsg)
 	    "settings", path);
 }
 
-/* "data_dir" of "postgresql.data_dir"; NULL for a key at the top. */
-static const char *
-in_group(const struct conf_key *key)
+const char *
+conf_key_in_group(const struct conf_key *key)
 {
 	const char *dot = strchr(key->path, '.');
 
@@ -459,15 +420,15 @@ default_of(const struct conf *conf, const struct conf_key *key, char *text,
 		    key->fallback == NULL ? "" : key->fallback);
 }
 
-static bool
-is_default(const struct conf *conf, const struct conf_key *key)
+bool
+conf_key_is_default(const struct conf *conf, const struct conf_key *key)
 {
 	char text[CONF_PATH_MAX + 16];
 
 	if (key->type == TYPE_PEERS)
 		return conf->peer_count == 0;
 	default_of(conf, key, text, sizeof(text));
-	return strcmp(value_of(conf, key), text) == 0;
+	return strcmp(conf_key_value(conf, key), text) == 0;
 }
 
 static int
@@ -546,7 +507,7 @@ set_value(struct conf *conf, const struct conf_key *key, const char *text,
 {
 	const struct conf_key *known_hosts = find_key("known_hosts");
 	bool follow = key->offset == AT(state_dir) &&
-	    is_default(conf, known_hosts);
+	    conf_key_is_default(conf, known_hosts);
 	char value[TEXT_SIZE];
 
 	if (is_list(key))
@@ -555,7 +516,7 @@ set_value(struct conf *conf, const struct conf_key *key, const char *text,
 		return -1;
 	memset(slot(conf, key), 0, key->max + 1);
 	memcpy(slot(conf, key), value, strlen(value));
-	if (in_group(key) != NULL)
+	if (conf_key_in_group(key) != NULL)
 		conf->has_postgresql = true;
 	if (key->offset == AT(join_secret_file))
 		conf->has_join_secret = value[0] != '\0';
@@ -775,210 +736,6 @@ conf_read(struct conf *conf, const char *path, char *errmsg)
 	return 0;
 }
 
-/* Copies a path with "//" and "/./" taken out and no "/" at the end. */
-static void
-plain_path(const char *path, char *plain, size_t size)
-{
-	size_t len = 0;
-
-	while (*path != '\0' && len + 1 < size) {
-		if (path[0] == '/' && (path[1] == '/' || path[1] == '\0')) {
-			path++;
-			continue;
-		}
-		if (path[0] == '/' && path[1] == '.' &&
-		    (path[2] == '/' || path[2] == '\0')) {
-			path += 2;
-			continue;
-		}
-		plain[len++] = *path++;
-	}
-	plain[len] = '\0';
-}
-
-static bool
-is_inside(const char *path, const char *dir)
-{
-	char a[CONF_PATH_MAX], b[CONF_PATH_MAX];
-	size_t len;
-
-	plain_path(path, a, sizeof(a));
-	plain_path(dir, b, sizeof(b));
-	len = strlen(b);
-	return strncmp(a, b, len) == 0 && (a[len] == '\0' || a[len] == '/');
-}
-
-/* An address that others dial cannot be a wildcard. */
-static int
-check_reachable(const char *path, const char *address,
-    const char *default_port, char *errmsg)
-{
-	char host[ADDRESS_MAX_LEN + 1], port[8];
-
-	if (address[0] == '\0')
-		return 0;
-	if (conf_split_address(address, default_port, host, sizeof(host),
-	    port, sizeof(port), errmsg) != 0)
-		return -1;
-	if (strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0)
-		return fail(errmsg, "key \"%s\": \"%s\" is not an address that "
-		    "other hosts can reach; specify the address or name of "
-		    "this host",
-		    path, address);
-	return 0;
-}
-
-static int
-check_directories(const struct conf *conf, char *errmsg)
-{
-	static const char *const outside[] = { "postgresql.passfile",
-	    "postgresql.log_file", "run_dir", "known_hosts" };
-	const struct conf_key *key;
-
-	if (is_inside(conf->state_dir, conf->data_dir))
-		return fail(errmsg, "key \"state_dir\": \"%s\" is inside "
-		    "data_dir \"%s\", where a clone would remove it and a base "
-		    "backup would copy it", conf->state_dir, conf->data_dir);
-	if (is_inside(conf->data_dir, conf->state_dir))
-		return fail(errmsg, "key \"postgresql.data_dir\": \"%s\" is "
-		    "inside state_dir \"%s\"", conf->data_dir,
-		    conf->state_dir);
-	for (size_t i = 0; i < sizeof(outside) / sizeof(outside[0]); i++) {
-		key = find_key(outside[i]);
-		if (value_of(conf, key)[0] != '\0' &&
-		    is_inside(value_of(conf, key), conf->data_dir))
-			return fail(errmsg, "key \"%s\": \"%s\" is inside "
-			    "data_dir \"%s\", where a clone would remove it "
-			    "and a base backup would copy it", key->path,
-			    value_of(conf, key), conf->data_dir);
-	}
-	return 0;
-}
-
-bool
-conf_resumes_backups(const struct conf *conf)
-{
-	return (conf->has_join_secret || conf_is_single(conf)) &&
-	    conf->backup_repository[0] != '\0' &&
-	    strstr(conf->backup_repository, "://") == NULL;
-}
-
-bool
-conf_takes_defaults(const struct conf *conf)
-{
-	return conf->has_join_secret || conf->uses_environment;
-}
-
-int
-conf_check(const struct conf *conf, char *errmsg)
-{
-	const size_t socket_max =
-	    sizeof(((struct sockaddr_un *)NULL)->sun_path) - 1;
-
-	for (size_t i = 0; i < KEY_COUNT; i++) {
-		if (keys[i].fallback == NULL &&
-		    value_of(conf, &keys[i])[0] == '\0' &&
-		    (keys[i].offset == AT(cluster) || !conf_takes_defaults(conf)) &&
-		    (in_group(&keys[i]) == NULL || conf->has_postgresql))
-			return fail(errmsg, "key \"%s\" is missing (%s)",
-			    keys[i].path, keys[i].help);
-	}
-	if (check_reachable("advertise", conf->advertise, PORT_AGENT,
-	    errmsg) != 0)
-		return -1;
-	for (unsigned i = 0; i < conf->peer_count; i++) {
-		if (check_reachable("peers", conf->peers[i], PORT_AGENT,
-		    errmsg) != 0)
-			return -1;
-	}
-	if (strlen(conf->run_dir) + strlen("/control.sock") > socket_max)
-		return fail(errmsg, "key \"run_dir\": \"%s\" is too long for a "
-		    "Unix-domain socket path (maximum %zu bytes in total)",
-		    conf->run_dir, socket_max);
-	if (!conf->has_postgresql)
-		return 0;
-	if (strlen(conf->socket_dir) + strlen("/.s.PGSQL.65535") > socket_max)
-		return fail(errmsg, "key \"postgresql.socket_dir\": \"%s\" is "
-		    "too long for a Unix-domain socket path (maximum %zu bytes "
-		    "in total)", conf->socket_dir, socket_max);
-	if (check_reachable("postgresql.advertise", conf->pg_advertise,
-	    PORT_POSTGRES, errmsg) != 0)
-		return -1;
-	return conf->data_dir[0] != '\0' ? check_directories(conf, errmsg) : 0;
-}
-
-static void
-print_quoted(FILE *file, const char *text)
-{
-	fputc('"', file);
-	for (; *text != '\0'; text++) {
-		if (*text == '"' || *text == '\\')
-			fputc('\\', file);
-		fputc(*text, file);
-	}
-	fputc('"', file);
-}
-
-static void
-print_value(FILE *file, const struct conf *conf, const struct conf_key *key)
-{
-	if (key->type != TYPE_PEERS) {
-		print_quoted(file, value_of(conf, key));
-		return;
-	}
-	fputs("[", file);
-	for (unsigned i = 0; i < conf->peer_count; i++) {
-		fputs(i == 0 ? " " : ", ", file);
-		print_quoted(file, conf->peers[i]);
-	}
-	fputs(" ]", file);
-}
-
-/* One loop writes the file and the listing: both read back the same. */
-static void
-print_keys(FILE *file, const struct conf *conf, bool everything)
-{
-	bool group = false;
-
-	for (size_t i = 0; i < KEY_COUNT; i++) {
-		const struct conf_key *key = &keys[i];
-		const char *name = in_group(key);
-
-		if (group && name == NULL) {
-			fputs("};\n", file);
-			group = false;
-		}
-		if (name != NULL && !conf->has_postgresql)
-			continue;
-		if (name != NULL && !group) {
-			fputs("postgresql:\n{\n", file);
-			group = true;
-		}
-		if (!everything && is_default(conf, key))
-			continue;
-		if (everything)
-			fprintf(file, "%s# %s\n", group ? "  " : "",
-			    key->help);
-		fprintf(file, "%s%s = ", group ? "  " : "",
-		    name != NULL ? name : key->path);
-		print_value(file, conf, key);
-		fputs(";\n", file);
-	}
-}
-
-void
-conf_print(const struct conf *conf, void *stdio_file)
-{
-	FILE *file = stdio_file;
-
-	if (conf->file[0] != '\0')
-		fprintf(file, "# %s%s\n", conf->file, conf->uses_environment ?
-		    ", if it exists, and the environment" : "");
-	if (!conf->has_postgresql)
-		fputs("# no postgresql group: this node is a witness\n", file);
-	print_keys(file, conf, true);
-}
-
 /* ---- a file that is read again ---- */
 
 static bool
@@ -988,11 +745,18 @@ same_value(const struct conf *a, const struct conf *b,
 	unsigned i;
 
 	if (key->type != TYPE_PEERS)
-		return strcmp(value_of(a, key), value_of(b, key)) == 0;
+		return strcmp(conf_key_value(a, key),
+		    conf_key_value(b, key)) == 0;
 	for (i = 0; i < a->peer_count && i < b->peer_count; i++)
 		if (strcmp(a->peers[i], b->peers[i]) != 0)
 			return false;
 	return a->peer_count == b->peer_count;
+}
+
+const struct conf_key *
+conf_key_at(unsigned number)
+{
+	return number < KEY_COUNT ? &keys[number] : NULL;
 }
 
 const char *
@@ -1033,34 +797,9 @@ conf_take_live(struct conf *conf, const struct conf *after)
 
 	for (i = 0; i < sizeof(live_keys) / sizeof(live_keys[0]); i++) {
 		key = find_key(live_keys[i]);
-		memcpy(slot(conf, key), value_of(after, key), key->max + 1);
+		memcpy(slot(conf, key), conf_key_value(after, key),
+		    key->max + 1);
 	}
-}
-
-int
-conf_write(const struct conf *conf, const char *path, char *errmsg)
-{
-	/* No secret is in it, and control_group has to find run_dir. */
-	struct file_writing how = { .mode = 0644, .unique = true };
-	char *text = NULL;
-	FILE *memory;
-	bool failed;
-	int result;
-
-	if (strlen(path) >= CONF_PATH_MAX)
-		return fail(errmsg, "path \"%.200s...\" is too long", path);
-	memory = open_memstream(&text, &how.len);
-	if (memory == NULL)
-		return fail(errmsg, "out of memory");
-	fputs("# failoverd.conf(5); all keys: failoverd -T\n", memory);
-	print_keys(memory, conf, false);
-	failed = ferror(memory) != 0;
-	failed = fclose(memory) != 0 || failed || text == NULL;
-	how.bytes = text;
-	result = failed ? fail(errmsg, "out of memory") :
-	    file_write(path, &how, errmsg);
-	free(text);
-	return result;
 }
 
 /* Returns "" if FAILOVERD_STATE_DIR is not set, as outside the image. */
@@ -1097,4 +836,18 @@ bool
 conf_is_single(const struct conf *conf)
 {
 	return single_path()[0] != '\0' && strcmp(conf->file, single_path()) == 0;
+}
+
+bool
+conf_resumes_backups(const struct conf *conf)
+{
+	return (conf->has_join_secret || conf_is_single(conf)) &&
+	    conf->backup_repository[0] != '\0' &&
+	    strstr(conf->backup_repository, "://") == NULL;
+}
+
+bool
+conf_takes_defaults(const struct conf *conf)
+{
+	return conf->has_join_secret || conf->uses_environment;
 }
