@@ -142,7 +142,7 @@ check_brought(const struct job *job, struct findings *findings)
 		    "CA, and there is no certificate in \"%s\"", path);
 		return;
 	}
-	if (!job_has_ca(job, ca))
+	if (!file_has_text(ca, job->ca))
 		finding_fail(findings, "Copy tls/ca.crt from a member to that "
 		    "path.",
 		    "\"%s\" is not the cluster's CA certificate", ca);
@@ -179,16 +179,14 @@ check_old_state(const struct job *job, struct findings *findings)
 		    "detach --cluster-lost\" on this host. Otherwise, if the "
 		    "old node is no longer needed, move the state directory "
 		    "away.",
-		    job_has_ca(job, path) ?
+		    file_has_text(path, job->ca) ?
 		    "\"%s/tls\" contains the key of an earlier node of this "
 		    "cluster that ran on this host"
 		    : "\"%s/tls\" contains certificates of another "
 		    "cluster", job->conf.state_dir);
 		return;
 	}
-	snprintf(path, sizeof(path), "%.400s/incarnation",
-	    job->conf.state_dir);
-	if (access(path, F_OK) == 0)
+	if (access(PATH_JOIN(job->conf.state_dir, "incarnation"), F_OK) == 0)
 		finding_fail(findings, "If the earlier node is no longer "
 		    "needed, move the state directory away.",
 		    "\"%s\" contains the state of an earlier node that ran on "

@@ -14,9 +14,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/json_text.h"
 
@@ -341,13 +341,10 @@ check_spare(const struct job *job, struct findings *findings)
 void
 check_clock(const struct job *job, struct findings *findings)
 {
-	struct timespec now;
-	int64_t off;
+	const int64_t off = clock_wall_us() / 1000000 - job->now_us / 1000000;
 
 	if (job->now_us == 0)
 		return;
-	clock_gettime(CLOCK_REALTIME, &now);
-	off = (int64_t)now.tv_sec - job->now_us / 1000000;
 	if (off <= CLOCK_WARN_S && off >= -CLOCK_WARN_S)
 		finding_pass(findings, "this host's clock agrees with the "
 		    "coordinator's clock");

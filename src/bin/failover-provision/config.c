@@ -8,7 +8,6 @@
 
 #include <fnmatch.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -16,6 +15,7 @@
 #include "core/texts.h"
 #include "default_cluster.h"
 #include "host/postgres_setting.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -154,15 +154,12 @@ static bool
 has_other_text(const struct source_file *file)
 {
 	struct text_buffer out = { 0 };
-	char *text;
-	bool differs;
+	SCOPED_FREE char *text = NULL;
 
 	add_unescaped(&out, file->escaped);
 	text = text_finish(&out, NULL);
-	differs = !file_has_text(file->path, NULL) &&
+	return !file_has_text(file->path, NULL) &&
 	    !file_has_text(file->path, text);
-	free(text);
-	return differs;
 }
 
 static void
@@ -215,22 +212,18 @@ static int
 write_config(struct job *job, const struct source_file *file,
     struct text_buffer *out, struct problem *problem)
 {
-	char *text = text_finish(out, NULL);
-	int result;
+	SCOPED_FREE char *text = text_finish(out, NULL);
 
 	if (text == NULL)
 		return problem_set(problem, "out of memory");
-	result = marker_make_directory(&job->marker, PATH_PARENT(file->path),
-	    0755, problem);
-	if (result == 0)
-		result = marker_write_file(&job->marker, file->path, text,
-		    problem);
-	free(text);
-	if (result == 0 &&
-	    chmod(file->path, file->has_rules ? 0640 : 0644) != 0)
+	if (marker_make_directory(&job->marker, PATH_PARENT(file->path), 0755,
+		problem) != 0 ||
+	    marker_write_file(&job->marker, file->path, text, problem) != 0)
+		return -1;
+	if (chmod(file->path, file->has_rules ? 0640 : 0644) != 0)
 		return problem_set(problem,
 		    "could not set permissions of \"%s\"", file->path);
-	return result;
+	return 0;
 }
 
 static int

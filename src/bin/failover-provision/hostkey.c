@@ -19,6 +19,7 @@
 #include <openssl/sha.h>
 
 #include "core/texts.h"
+#include "lib/fail.h"
 #include "lib/file.h"
 
 /* What libssh2 1.10 can verify, best first; never RSA (SHA-1 only). */
@@ -288,17 +289,12 @@ hostkey_list_read(struct hostkey_list *list, const char *path, char *errmsg)
 		}
 		continued = !whole;
 	}
-	if (ferror(file)) {
-		snprintf(errmsg, ERRMSG_MAX, "could not read file \"%s\": %s",
-		    path, strerror(errno));
-		rc = -1;
-	} else if (list->overflow) {
-		snprintf(errmsg, ERRMSG_MAX, "more than %d lines of \"%s\" "
-		    "match host \"%s\": too many SSH host keys",
-		    HOSTKEY_ENTRIES_MAX, path,
+	if (ferror(file))
+		rc = file_fail(errmsg, "read file", path);
+	else if (list->overflow)
+		rc = fail(errmsg, "more than %d lines of \"%s\" match host "
+		    "\"%s\": too many SSH host keys", HOSTKEY_ENTRIES_MAX, path,
 		    list->host);
-		rc = -1;
-	}
 	fclose(file);
 	return rc;
 }

@@ -231,12 +231,6 @@ job_load(struct job *job, const json_t *request, struct findings *findings)
 	job->resumed = marker_is_of(&job->marker, &job->owner);
 }
 
-void
-job_free(struct job *job)
-{
-	marker_free(&job->marker);
-}
-
 bool
 job_is_of_member(const struct job *job, int agent)
 {
@@ -259,12 +253,6 @@ job_tls_path(const struct job *job, const char *name,
 {
 	snprintf(path, CONF_PATH_MAX, "%.400s/tls/%.64s", job->conf.state_dir,
 	    name);
-}
-
-bool
-job_has_ca(const struct job *job, const char *path)
-{
-	return file_has_text(path, job->ca);
 }
 
 int

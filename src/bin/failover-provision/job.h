@@ -44,20 +44,17 @@ struct job {
 /*
  * Fills job from a request (op check, request, install, start, undo), the
  * existing configuration file and the marker.  What is wrong with them is a
- * finding.  job_free() in any case; the request must live as long.
+ * finding.  The caller frees the job's marker in any case, and the request must
+ * live as long.
  */
 void	job_load(struct job *job, const json_t *request,
 	    struct findings *findings);
-void	job_free(struct job *job);
 
 /*
  * Is what an earlier job has put here another member of the cluster?  Its agent
  * may be down for a moment.
  */
 bool	job_is_of_member(const struct job *job, int agent);
-
-/* Is the CA in this file the one of the job?  False when it is not there. */
-bool	job_has_ca(const struct job *job, const char *path);
 
 /* STATE_DIR/tls/NAME */
 void	job_tls_path(const struct job *job, const char *name,

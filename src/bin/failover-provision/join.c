@@ -19,6 +19,7 @@
 #include "clone/clone_job.h"
 #include "core/texts.h"
 #include "join_steps.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/conf.h"
 #include "lib/file.h"
@@ -172,50 +173,39 @@ await_member(struct token_join *j, const char *run_dir, struct problem *problem)
 {
 	int64_t heard = clock_now_ms();
 	char last[1024] = "";
-	const char *state, *text;
-	json_t *answer;
-	const json_t *job;
 
 	for (;;) {
-		answer = ask_here(run_dir, "jobs");
-		job = find_job(answer, j->token.node);
-		state = json_text(job, "state");
-		text = json_text(job, "text");
+		json_auto_t *jobs = ask_here(run_dir, "jobs");
+		json_auto_t *explained = NULL;
+		const json_t *job = find_job(jobs, j->token.node);
+		const char *text = json_text(job, "text");
+
 		if (strcmp(text, last) != 0) {
 			snprintf(last, sizeof(last), "%s", text);
 			say(last);
 			heard = clock_now_ms();
 		}
-		if (strcmp(state, "done") == 0 || strcmp(state, "failed") == 0)
-			break;
-		json_decref(answer);
+		if (strcmp(json_text(job, "state"), "done") == 0)
+			return 0;
+		if (strcmp(json_text(job, "state"), "failed") == 0)
+			return problem_set(problem, "%s", last);
 		/* Removed, it is told so, and nothing of its job any more. */
-		answer = ask_here(run_dir, "explain");
-		if (json_flag(json_object_get(answer, "data"), "removed") ||
-		    (job == NULL && clock_now_ms() - heard > HEARD_MS)) {
-			problem_set(problem, "%s did not become a member%s%s",
-			    j->token.node, last[0] != '\0' ? ": " : "", last);
-			json_decref(answer);
-			return -1;
-		}
-		json_decref(answer);
+		explained = ask_here(run_dir, "explain");
+		if (json_flag(json_object_get(explained, "data"), "removed") ||
+		    (job == NULL && clock_now_ms() - heard > HEARD_MS))
+			return problem_set(problem, "%s did not become a "
+			    "member%s%s", j->token.node,
+			    last[0] != '\0' ? ": " : "", last);
 		clock_pause_ms(LOOK_MS);
 	}
-	if (strcmp(state, "done") != 0)
-		problem_set(problem, "%s", last);
-	state = strcmp(state, "done") == 0 ? "" : NULL;
-	json_decref(answer);
-	return state != NULL ? 0 : -1;
 }
 
 static json_t *
 ask_status(void *run_dir)
 {
-	json_t *answer = ask_here(run_dir, "status");
-	json_t *status = json_incref(json_object_get(answer, "data"));
+	json_auto_t *answer = ask_here(run_dir, "status");
 
-	json_decref(answer);
-	return status;
+	return json_incref(json_object_get(answer, "data"));
 }
 
 static bool
@@ -229,11 +219,10 @@ pause_between_polls(void *run_dir, int64_t ms)
 static int
 join_cluster(struct token_join *j, struct problem *problem)
 {
-	json_t *checked;
+	json_auto_t *checked = NULL;
 	struct settle settle = { .begun_ms = clock_now_ms(), .ask = ask_status,
 		.pause = pause_between_polls, .say = say };
 	char run_dir[CONF_PATH_MAX];
-	int rc;
 
 	if ((j->steps.job = ask_cluster(j, NULL, problem)) == NULL)
 		return -1;
@@ -244,13 +233,12 @@ join_cluster(struct token_join *j, struct problem *problem)
 	if ((checked = join_check(&j->steps, problem)) == NULL)
 		return -1;
 	snprintf(run_dir, sizeof(run_dir), "%s", json_text(checked, "run_dir"));
-	rc = join_install(&j->steps, checked, problem) != 0 ? -1 :
-	    await_member(j, run_dir, problem);
-	json_decref(checked);
+	if (join_install(&j->steps, checked, problem) != 0 ||
+	    await_member(j, run_dir, problem) != 0)
+		return -1;
 	settle.arg = run_dir;
-	if (rc == 0)
-		json_decref(settle_wait(&settle));
-	return rc;
+	json_decref(settle_wait(&settle));
+	return 0;
 }
 
 /* ---- the command line ---- */
@@ -327,12 +315,10 @@ read_words(struct clone_job *job, char *const words[])
 int
 join_run(const char *token_file, char *const words[])
 {
-	struct token_join *j = calloc(1, sizeof(*j));
+	struct token_join *j = allocate(sizeof(*j));
 	struct problem problem = { .text = "" };
 	int rc = 1;
 
-	if (j == NULL)
-		return 1;
 	umask(077);
 	signal(SIGPIPE, SIG_IGN);
 	j->steps = (struct join_steps){ .ask_admission = ask_cluster,

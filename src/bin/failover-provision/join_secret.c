@@ -80,8 +80,7 @@ install(struct secret_attempt *attempt, const struct conf *conf, json_t *job,
 		.ask_admission = ask_cluster,
 		.progress = add_note,
 		.arg = attempt };
-	json_t *checked;
-	int result;
+	json_auto_t *checked = NULL;
 
 	if (access(PATH_JOIN(conf->state_dir, "tls/node.crt"), F_OK) == 0)
 		return problem_set(problem,
@@ -91,9 +90,7 @@ install(struct secret_attempt *attempt, const struct conf *conf, json_t *job,
 	if ((checked = join_check(&steps, problem)) == NULL)
 		return -1;
 	add_note(json_text(checked, "warnings"));
-	result = join_install(&steps, checked, problem);
-	json_decref(checked);
-	return result;
+	return join_install(&steps, checked, problem);
 }
 
 static int

@@ -105,27 +105,25 @@ static int
 get_certificate(struct join_steps *steps, const json_t *checked,
     struct problem *problem)
 {
-	json_t *answer = run_on_host(steps, "request", "request", REQUEST_MS,
+	json_auto_t *key = run_on_host(steps, "request", "request", REQUEST_MS,
 	    problem);
-	json_t *request;
+	json_auto_t *request = NULL;
+	json_auto_t *answer = NULL;
 
-	if (answer == NULL)
+	if (key == NULL)
 		return -1;
 	progress(steps,
 	    "TLS key created, requesting a certificate for the new "
 	    "node");
 	request = json_pack("{s:s, s:s, s:s, s:s, s:s}", "node", node_of(steps),
-	    "csr", json_text(answer, "csr"), "advertise",
+	    "csr", json_text(key, "csr"), "advertise",
 	    json_text(checked, "advertise"), "pg_advertise",
 	    json_text(checked, "pg_advertise"), "data_dir",
 	    json_text(checked, "data_dir"));
-	json_decref(answer);
 	answer = steps->ask_admission(steps->arg, request, problem);
-	json_decref(request);
 	if (answer == NULL)
 		return -1;
 	json_object_set(steps->job, "cert", json_object_get(answer, "cert"));
-	json_decref(answer);
 	return 0;
 }
 

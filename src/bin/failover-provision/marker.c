@@ -9,12 +9,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/file.h"
@@ -40,14 +40,11 @@ write_file(const char *path, const char *text, struct problem *problem)
 static int
 save(struct marker *marker, struct problem *problem)
 {
-	char *text = json_dumps(marker->content, JSON_INDENT(1));
-	int rc;
+	SCOPED_FREE char *text = json_dumps(marker->content, JSON_INDENT(1));
 
 	if (text == NULL)
 		return problem_set(problem, "out of memory");
-	rc = write_file(marker->path, text, problem);
-	free(text);
-	return rc;
+	return write_file(marker->path, text, problem);
 }
 
 static void
@@ -100,8 +97,7 @@ marker_free(struct marker *marker)
 {
 	json_decref(marker->content);
 	marker->content = NULL;
-	if (marker->lock_fd >= 0)
-		close(marker->lock_fd);
+	file_close(marker->lock_fd);
 	marker->lock_fd = -1;
 }
 
@@ -317,8 +313,8 @@ int
 marker_begin(struct marker *marker, const struct conf *conf,
     const struct marker_owner *owner, struct problem *problem)
 {
-	json_t *made = json_array();
-	json_t *before = list_names(conf->state_dir);
+	json_auto_t *made = json_array();
+	json_auto_t *before = list_names(conf->state_dir);
 	int rc;
 
 	rc = make_directories(NULL, PATH_JOIN(conf->state_dir, MARKERS), 0700,
@@ -329,8 +325,6 @@ marker_begin(struct marker *marker, const struct conf *conf,
 		rc = write_new(marker, conf, owner, before, made, problem);
 	for (size_t i = json_array_size(made); rc != 0 && i-- > 0;)
 		rmdir(json_string_value(json_array_get(made, i)));
-	json_decref(made);
-	json_decref(before);
 	return rc;
 }
 

@@ -72,12 +72,8 @@ wait_ready(int fd, short events, int64_t deadline)
 		int64_t left = deadline - clock_now_ms();
 		int rc = poll(&pfd, 1, left < 0 ? 0 : (int)left);
 
-		if (rc > 0)
-			return 1;
-		if (rc == 0)
-			return 0;
-		if (errno != EINTR)
-			return -1;
+		if (rc >= 0 || errno != EINTR)
+			return rc;
 	}
 }
 

@@ -24,7 +24,9 @@
 #include <libssh2.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/ip_address.h"
 #include "lib/path.h"
 #include "lib/secret_file.h"
@@ -100,35 +102,27 @@ resolve(const struct ssh_destination *to, struct problem *problem)
 }
 
 static int
-connect_one(const struct addrinfo *list)
-{
-	const int on = 1, dead_ms = DEAD_LINK_MS, idle_s = 5;
-	const int fd = ip_connect(list, CONNECT_MS);
-
-	if (fd < 0)
-		return -1;
-	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &idle_s, sizeof(idle_s));
-	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms,
-	    sizeof(dead_ms));
-	return fd;
-}
-
-static int
 connect_host(const struct ssh_destination *to, struct problem *problem)
 {
+	const int on = 1, dead_ms = DEAD_LINK_MS, idle_s = 5;
 	struct addrinfo *list = resolve(to, problem);
 	int fd, error;
 
 	if (list == NULL)
 		return -1;
-	fd = connect_one(list);
+	fd = ip_connect(list, CONNECT_MS);
 	error = errno;
 	freeaddrinfo(list);
-	if (fd >= 0)
+	if (fd >= 0) {
+		setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+		setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+		setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(int));
+		setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &idle_s,
+		    sizeof(int));
+		setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms,
+		    sizeof(int));
 		return fd;
+	}
 	problem_set(problem, "could not connect to host \"%s\", port %d: %s",
 	    to->host, to->port, strerror(error));
 	if (error == ECONNREFUSED)
@@ -257,13 +251,6 @@ out:
 	return rc;
 }
 
-static bool
-offers_usable(const char *list)
-{
-	return strstr(list, "ssh-ed25519") != NULL ||
-	    strstr(list, "ecdsa-sha2-nistp") != NULL;
-}
-
 static int
 handshake_problem(struct ssh *ssh, int rc, struct problem *problem)
 {
@@ -281,7 +268,8 @@ handshake_problem(struct ssh *ssh, int rc, struct problem *problem)
 	    rc == LIBSSH2_ERROR_KEY_EXCHANGE_FAILURE ||
 	    rc == LIBSSH2_ERROR_SOCKET_DISCONNECT) &&
 	    offered_algorithms(to, offered, sizeof(offered)) == 0 &&
-	    !offers_usable(offered)) {
+	    strstr(offered, "ssh-ed25519") == NULL &&
+	    strstr(offered, "ecdsa-sha2-nistp") == NULL) {
 		problem_set(problem, "host \"%s\" has only RSA host keys "
 		    "(%.200s), and libssh2 1.10 cannot use RSA host keys",
 		    to->host, offered);
@@ -311,8 +299,7 @@ drop_session(struct ssh *ssh)
 		WAITING(ssh, rc, deadline,
 		    libssh2_session_free(ssh->session));
 	}
-	if (ssh->fd >= 0)
-		close(ssh->fd);
+	file_close(ssh->fd);
 	ssh->session = NULL;
 	ssh->fd = -1;
 }
@@ -353,22 +340,13 @@ start_session(struct ssh *ssh, const char *algorithms,
 	return 0;
 }
 
-/* "/etc/ssh/ssh_host_ed25519_key.pub", as every sshd has it. */
-static void
-host_key_file(const char *type, char *path, size_t size)
-{
-	snprintf(path, size, "/etc/ssh/ssh_host_%s_key.pub",
-	    strncmp(type, "ecdsa", 5) == 0 ? "ecdsa" : "ed25519");
-}
-
 static int
 refuse_unknown(const struct ssh *ssh, enum hostkey_verdict verdict,
     const struct hostkey_entry *which, struct problem *problem)
 {
 	const struct ssh_destination *to = ssh->to;
-	char path[64], port[32] = "", note[512] = "";
+	char port[32] = "", note[512] = "";
 
-	host_key_file(ssh->type, path, sizeof(path));
 	if (to->port != 22)
 		snprintf(port, sizeof(port), ", port %d", to->port);
 	if (to->accept_host_key[0] != '\0')
@@ -388,10 +366,11 @@ refuse_unknown(const struct ssh *ssh, enum hostkey_verdict verdict,
 	    "if this key is correct, add --accept-host-key %s%s", to->host,
 	    port, ssh->type, ssh->fingerprint, ssh->fingerprint, note);
 	return problem_hint(problem, "Compare the fingerprint first: run "
-	    "\"ssh-keygen -lf %s\" on the host, or \"ssh-keyscan -p %d %s | "
-	    "ssh-keygen -lf -\" on a machine with a trusted network path to "
-	    "the host.",
-	    path, to->port, to->host);
+	    "\"ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub\" on the host, or "
+	    "\"ssh-keyscan -p %d %s | ssh-keygen -lf -\" on a machine with a "
+	    "trusted network path to the host.",
+	    text_starts(ssh->type, "ecdsa") ? "ecdsa" : "ed25519", to->port,
+	    to->host);
 }
 
 static int
@@ -658,12 +637,11 @@ ssh_open(struct ssh_destination *destination, struct problem *problem)
 
 	if (check_user_key(destination, problem) != 0)
 		return NULL;
-	ssh = calloc(1, sizeof(*ssh));
-	if (ssh == NULL || libssh2_init(0) != 0) {
-		free(ssh);
+	if (libssh2_init(0) != 0) {
 		problem_set(problem, "out of memory");
 		return NULL;
 	}
+	ssh = allocate(sizeof(*ssh));
 	ssh->to = destination;
 	ssh->fd = -1;
 	if (read_known_hosts(ssh, problem) == 0 &&

@@ -19,7 +19,6 @@
 #include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <openssl/ssl.h>
@@ -29,6 +28,7 @@
 #include "host/launch.h"
 #include "host/package_unit.h"
 #include "job.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/directory.h"
 #include "lib/json_text.h"
@@ -121,13 +121,12 @@ guard_answers(const char *run_dir)
 static void
 await_copy(const struct marker *marker)
 {
-	const struct timespec pause = { .tv_nsec = 100000000 };
 	const int64_t deadline = clock_now_ms() + COPY_GONE_MS;
 	const char *path = MARKER_PATH(marker->state_dir, MARKER_CLONE);
 
 	while (access(path, F_OK) == 0 && agent_find(marker->run_dir) != 0 &&
 	    clock_now_ms() < deadline)
-		nanosleep(&pause, NULL);
+		clock_pause_ms(100);
 }
 
 /* The agent disabled them for a copy that is gone now. */
@@ -190,26 +189,28 @@ error_message(const struct problem *problem)
 	return message;
 }
 
+static json_t *
+refuse_by_finding(const struct findings *findings, struct problem *problem)
+{
+	problem_set(problem, "%s", findings->first);
+	problem_hint(problem, "%s", findings->hint);
+	return NULL;
+}
+
 /* Read-only.  touched = undo would find something. */
 static json_t *
-do_check(struct job *job, const json_t *request, struct findings *findings,
-    struct problem *problem)
+do_check(struct job *job, struct findings *findings, struct problem *problem)
 {
-	json_t *tls = NULL;
+	json_auto_t *tls = NULL;
 
-	(void)request;
 	if (job->owner.job[0] != '\0') {
 		job_check(job, findings);
 		tls = check_replication_tls(job, findings);
 	}
 	/* The agent has room for one cause in its status. */
-	if (job->by_agent && findings->failed > 0) {
-		problem_set(problem, "%s", findings->first);
-		problem_hint(problem, "%s", findings->hint);
-		json_decref(tls);
-		return NULL;
-	}
-	return json_pack("{s:s*, s:o*, s:s, s:i, s:b, s:b, s:s, s:s, s:s, s:s, s:b}",
+	if (job->by_agent && findings->failed > 0)
+		return refuse_by_finding(findings, problem);
+	return json_pack("{s:s*, s:O*, s:s, s:i, s:b, s:b, s:s, s:s, s:s, s:s, s:b}",
 	    "warnings", job->by_agent ? findings->text : NULL,
 	    "tls", tls, "type",
 	    "checked", "fails", (int)findings->failed, "resumed",
@@ -259,15 +260,12 @@ make_request(struct job *job, char csr[PEM_MAX], struct problem *problem)
 }
 
 static json_t *
-do_request(struct job *job, const json_t *request, struct findings *findings,
-    struct problem *problem)
+do_request(struct job *job, struct problem *problem)
 {
 	char csr[PEM_MAX];
 	json_t *left;
 	int rc;
 
-	(void)findings;
-	(void)request;
 	if (marker_lock(&job->marker, problem) != 0)
 		return NULL;
 	/* What it had to wait for may have been the undoing of this job. */
@@ -389,15 +387,11 @@ make_places(struct job *job, struct problem *problem)
 static int
 install_conf(struct job *job, struct problem *problem)
 {
-	char dir[CONF_PATH_MAX], errmsg[ERRMSG_MAX];
-	char *slash;
+	const char *dir = PATH_PARENT(job->conf.file);
+	char errmsg[ERRMSG_MAX];
 
 	if (job->keeps_conf)
 		return 0;
-	snprintf(dir, sizeof(dir), "%s", job->conf.file);
-	slash = strrchr(dir, '/');
-	if (slash != NULL && slash != dir)
-		*slash = '\0';
 	if (marker_make_directory(&job->marker, dir, 0700, problem) != 0 ||
 	    marker_note_file(&job->marker, job->conf.file, problem) != 0)
 		return -1;
@@ -407,13 +401,10 @@ install_conf(struct job *job, struct problem *problem)
 }
 
 static json_t *
-do_install(struct job *job, const json_t *request, struct findings *findings,
-    struct problem *problem)
+do_install(struct job *job, const char *cert, struct problem *problem)
 {
-	const char *cert = json_text(request, "cert");
 	char said[2 * CONF_PATH_MAX + 128];
 
-	(void)findings;
 	if (own_marker(job, problem) != 0)
 		return NULL;
 	if (cert[0] == '\0' || job->ca[0] == '\0') {
@@ -435,15 +426,12 @@ do_install(struct job *job, const json_t *request, struct findings *findings,
 }
 
 static json_t *
-do_start(struct job *job, const json_t *request, struct findings *findings,
-    struct problem *problem)
+do_start(struct job *job, struct problem *problem)
 {
 	const bool managed = launch_is_service_managed(job->conf.file);
 	char errmsg[ERRMSG_MAX], unit[UNIT_NAME_MAX];
 	int pid, rc;
 
-	(void)request;
-	(void)findings;
 	if (own_marker(job, problem) != 0)
 		return NULL;
 	pid = agent_find(job->conf.run_dir);
@@ -479,16 +467,13 @@ do_start(struct job *job, const json_t *request, struct findings *findings,
 }
 
 static json_t *
-do_undo(struct job *job, const json_t *request, struct findings *findings,
-    struct problem *problem)
+do_undo(struct job *job, struct problem *problem)
 {
-	json_t *left = json_array();
+	json_auto_t *left = json_array();
 	const char *text = "removed everything that this job put on the host";
 
-	(void)request;
-	(void)findings;	/* a configuration that is wrong stops no undo */
 	if (marker_lock(&job->marker, problem) != 0)
-		goto failed;
+		return NULL;
 	if (job->marker.content == NULL)
 		text = "nothing to undo: no job has put anything on the host";
 	else if (!marker_is_of(&job->marker, &job->owner)) {
@@ -496,47 +481,40 @@ do_undo(struct job *job, const json_t *request, struct findings *findings,
 		    "(node \"%s\" of cluster \"%s\"), not to job %s",
 		    job->marker.owner.job, job->marker.owner.node,
 		    job->marker.owner.cluster, job->owner.job);
-		goto failed;
+		return NULL;
 	} else if (undo_marker(job, left, problem) != 0)
-		goto failed;
+		return NULL;
 	if (json_array_size(left) > 0)
 		text = "removed what this job put on the host; directories "
 		    "that contain other files were kept";
-	return json_pack("{s:s, s:s, s:o}", "type", "undone", "text", text,
+	return json_pack("{s:s, s:s, s:O}", "type", "undone", "text", text,
 	    "left", left);
-failed:
-	json_decref(left);
-	return NULL;
 }
 
-/*
- * No request has to follow: the connection carries a copy, and ends with it.
- */
 static json_t *
-do_hold(struct job *job, const json_t *request, struct findings *findings,
+serve(struct job *job, const json_t *request, struct findings *findings,
     struct problem *problem)
 {
-	(void)job;
-	(void)request;
-	(void)findings;
-	(void)problem;
-	idle_ms = INT_MAX;
-	return json_pack("{s:s}", "type", "held");
-}
+	const char *op = json_text(request, "op");
 
-static const struct {
-	const char *name;
-	bool tolerant;	/* works although the request has findings */
-	json_t *(*act)(struct job *, const json_t *, struct findings *,
-	    struct problem *);
-} operations[] = {
-	{ "check", true, do_check },
-	{ "request", false, do_request },
-	{ "install", false, do_install },
-	{ "start", false, do_start },
-	{ "undo", true, do_undo },
-	{ "hold", true, do_hold }
-};
+	if (strcmp(op, "check") == 0)
+		return do_check(job, findings, problem);
+	/* A configuration that is wrong stops no undo. */
+	if (strcmp(op, "undo") == 0)
+		return do_undo(job, problem);
+	/* No request has to follow: the connection carries a copy. */
+	if (strcmp(op, "hold") == 0) {
+		idle_ms = INT_MAX;
+		return json_pack("{s:s}", "type", "held");
+	}
+	if (findings->failed > 0)
+		return refuse_by_finding(findings, problem);
+	if (strcmp(op, "request") == 0)
+		return do_request(job, problem);
+	if (strcmp(op, "install") == 0)
+		return do_install(job, json_text(request, "cert"), problem);
+	return do_start(job, problem);
+}
 
 static void
 tell_person(const struct finding *finding)
@@ -551,49 +529,35 @@ tell_worker(const struct finding *finding)
 	    "level", finding->level, "text", finding->text,
 	    "not_kept", finding->is_not_kept);
 
-	if (message == NULL)
-		return;
-	if (finding->hint != NULL)
-		json_object_set_new(message, "hint",
-		    json_string(finding->hint));
+	/* Without a hint, there is no string, and nothing is set. */
+	json_object_set_new(message, "hint", json_string(finding->hint));
 	message_write(STDOUT_FILENO, message);
 }
 
 json_t *
 target_serve(const json_t *request, bool plain, struct problem *problem)
 {
+	static const char *const operations[] = { "check", "request", "install",
+	    "start", "undo", "hold" };
 	const char *op = json_text(request, "op");
+	SCOPED_FREE struct job *job = allocate(sizeof(*job));
 	struct findings findings = { 0 };
-	json_t *answer = NULL;
-	struct job *job;
+	json_t *answer;
 
-	for (size_t i = 0; i < sizeof(operations) / sizeof(operations[0]);
-	    i++) {
-		if (strcmp(operations[i].name, op) != 0)
-			continue;
-		job = malloc(sizeof(*job));
-		if (job == NULL) {
-			problem_set(problem, "out of memory");
-			return NULL;
-		}
-		if (operations[i].act == do_check)
-			findings.tell = plain ? tell_person : tell_worker;
-		job_load(job, request, &findings);
-		job->by_person = plain;
-		if (findings.failed > 0 && !operations[i].tolerant) {
-			problem_set(problem, "%s", findings.first);
-			problem_hint(problem, "%s", findings.hint);
-		} else
-			answer = operations[i].act(job, request, &findings,
-			    problem);
-		job_free(job);
-		free(job);
-		return answer;
+	if (!text_is_among(op, operations, COUNT_OF(operations))) {
+		problem_set(problem, "unknown provisioning request \"%.40s\"",
+		    op);
+		problem_hint(problem, "Install the same version of failoverd "
+		    "on both hosts.");
+		return NULL;
 	}
-	problem_set(problem, "unknown provisioning request \"%.40s\"", op);
-	problem_hint(problem, "Install the same version of failoverd on both "
-	    "hosts.");
-	return NULL;
+	if (strcmp(op, "check") == 0)
+		findings.tell = plain ? tell_person : tell_worker;
+	job_load(job, request, &findings);
+	job->by_person = plain;
+	answer = serve(job, request, &findings, problem);
+	marker_free(&job->marker);
+	return answer;
 }
 
 int

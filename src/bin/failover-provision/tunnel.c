@@ -17,7 +17,9 @@
 #include <unistd.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/child_process.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 #include "lib/reason.h"
 #include "lib/tunables.h"
@@ -46,8 +48,7 @@ make_known_hosts(const char *host_line, struct problem *problem)
 		return fd;
 	problem_set(problem, "could not create an in-memory file: %s",
 	    strerror(errno));
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	return -1;
 }
 
@@ -111,12 +112,9 @@ start(struct tunnel *tunnel, const struct ssh_destination *to,
 static void
 end(struct tunnel *tunnel)
 {
-	if (tunnel->in_fd >= 0)
-		close(tunnel->in_fd);
-	if (tunnel->out_fd >= 0)
-		close(tunnel->out_fd);
-	if (tunnel->error_fd >= 0)
-		close(tunnel->error_fd);
+	file_close(tunnel->in_fd);
+	file_close(tunnel->out_fd);
+	file_close(tunnel->error_fd);
 	if (tunnel->pid > 0) {
 		kill(tunnel->pid, SIGKILL);
 		(void)child_wait(tunnel->pid);
@@ -132,7 +130,6 @@ explain_end(const struct tunnel *tunnel, struct problem *problem)
 
 	reason_find(text, errors, sizeof(errors));
 	free(text);
-	text_clean(errors);
 	return problem_set(problem, "%s", errors[0] != '\0' ? errors :
 	    "ssh exited unexpectedly");
 }
@@ -178,12 +175,8 @@ static struct tunnel *
 open_at(const struct ssh_destination *to, const struct way *way,
     int known_fd, struct problem *problem)
 {
-	struct tunnel *tunnel = calloc(1, sizeof(*tunnel));
+	struct tunnel *tunnel = allocate(sizeof(*tunnel));
 
-	if (tunnel == NULL) {
-		problem_set(problem, "out of memory");
-		return NULL;
-	}
 	tunnel->in_fd = tunnel->out_fd = tunnel->error_fd = -1;
 	if (start(tunnel, to, way, known_fd, problem) == 0 &&
 	    await(tunnel, problem) == 0)

@@ -16,6 +16,7 @@
 
 #include "core/texts.h"
 #include "join_steps.h"
+#include "lib/allocate.h"
 #include "lib/json_text.h"
 #include "lib/version.h"
 #include "message.h"
@@ -173,7 +174,7 @@ static int
 read_hello(struct worker *worker, struct problem *problem)
 {
 	struct problem ignored;
-	json_t *hello = NULL;
+	json_auto_t *hello = NULL;
 	char *line;
 	int rc;
 
@@ -183,29 +184,31 @@ read_hello(struct worker *worker, struct problem *problem)
 	if (rc == 0)
 		return no_hello(worker, NULL, problem);
 	hello = message_parse(line, &ignored);
-	if (hello == NULL || strcmp(json_text(hello, "type"), "hello") != 0 ||
-	    strcmp(json_text(hello, "program"), "failover-provision") != 0) {
-		/* The parser has not changed the line. */
-		rc = no_hello(worker, line, problem);
-	} else if (json_number_of(hello, "protocol") != TARGET_PROTOCOL ||
+	/* The parser has not changed the line. */
+	if (strcmp(json_text(hello, "type"), "hello") != 0 ||
+	    strcmp(json_text(hello, "program"), "failover-provision") != 0)
+		return no_hello(worker, line, problem);
+	if (json_number_of(hello, "protocol") != TARGET_PROTOCOL ||
 	    version_is_too_old(json_text(hello, "version"))) {
-		rc = problem_set(problem,
-		    "host \"%s\" has failoverd %.32s, "
+		problem_set(problem, "host \"%s\" has failoverd %.32s, "
 		    "but this node has " FAILOVERD_VERSION,
 		    worker->to.host, json_text_or(hello, "version", "?"));
-		problem_hint(problem, "Install the same version of failoverd "
-		    "on both hosts.");
-	} else {
-		rc = 0;
-		if (!json_flag(hello, "forced"))
-			warn("the cluster's SSH key is not limited to "
-			    "failover-provision on that host: the key can run "
-			    "any command there", "Add "
-			    "command=\"...\" to the key's line in "
-			    "authorized_keys.");
+		return problem_hint(problem, "Install the same version of "
+		    "failoverd on both hosts.");
 	}
-	json_decref(hello);
-	return rc;
+	if (!json_flag(hello, "forced"))
+		warn("the cluster's SSH key is not limited to "
+		    "failover-provision on that host: the key can run "
+		    "any command there", "Add command=\"...\" to the key's "
+		    "line in authorized_keys.");
+	return 0;
+}
+
+static void
+close_target(struct worker *worker)
+{
+	ssh_close(worker->ssh);
+	worker->ssh = NULL;
 }
 
 static int
@@ -216,18 +219,10 @@ open_target(struct worker *worker, struct problem *problem)
 		return -1;
 	if (ssh_exec(worker->ssh, remote_command, HELLO_MS, problem) != 0 ||
 	    read_hello(worker, problem) != 0) {
-		ssh_close(worker->ssh);
-		worker->ssh = NULL;
+		close_target(worker);
 		return -1;
 	}
 	return 0;
-}
-
-static void
-close_target(struct worker *worker)
-{
-	ssh_close(worker->ssh);
-	worker->ssh = NULL;
 }
 
 /* An "error" of the target as our problem. */
@@ -252,13 +247,10 @@ clean_texts(json_t *answer)
 
 	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
 		const char *text = json_text_or(answer, keys[i], NULL);
-		char *copy = text == NULL ? NULL : strdup(text);
 
-		if (copy == NULL)
-			continue;
-		text_clean(copy);
-		json_object_set_new(answer, keys[i], json_string(copy));
-		free(copy);
+		if (text != NULL)
+			json_object_set_new(answer, keys[i],
+			    json_message(text));
 	}
 }
 
@@ -459,15 +451,13 @@ run_job(struct worker *worker, const char *op, struct problem *problem)
 int
 worker_run(void)
 {
-	struct worker *worker = calloc(1, sizeof(*worker));
+	SCOPED_FREE struct worker *worker = allocate(sizeof(*worker));
 	struct problem problem = { .text = "" };
 	char op[48] = "";
 	char *line;
 	int rc;
 
 	signal(SIGPIPE, SIG_IGN);
-	if (worker == NULL)
-		return 1;
 	worker->steps = (struct join_steps){ .ask_host = ask_host,
 		.ask_admission = ask_admission, .progress = progress,
 		.arg = worker };
@@ -492,6 +482,5 @@ worker_run(void)
 	rc = problem.text[0] != '\0' ? give_up(worker, &problem) :
 	    run_job(worker, op, &problem);
 	json_decref(worker->steps.job);
-	free(worker);
 	return rc;
 }
