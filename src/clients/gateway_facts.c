@@ -7,7 +7,6 @@
  */
 #include "gateway_facts.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "checks/check.h"
@@ -17,6 +16,7 @@
 #include "core/texts.h"
 #include "execute/server.h"
 #include "execute/server_certificate.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/ip_address.h"
 #include "lib/json_text.h"
@@ -137,8 +137,8 @@ answered(void *arg, const char *error, int row_count, int column_count,
 {
 	struct gateway_facts *facts = arg;
 	struct local *local = facts->parts->local;
-	json_t *text;
-	char *line;
+	json_auto_t *text = NULL;
+	SCOPED_FREE char *line = NULL;
 
 	facts->is_asking = false;
 	facts->failures = error != NULL ? facts->failures + 1 : 0;
@@ -152,11 +152,9 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	text = control_text(rows[0]);
 	json_decref(facts->found);
 	facts->found = json_loads(json_string_value(text), 0, NULL);
-	json_decref(text);
 	line = json_line(pool_json(facts));
 	facts->pool_mark = fnv_add_text(FNV_BEGIN, line != NULL ? line : "") >>
 	    1;
-	free(line);
 	local_ask_turn(local, TURN_STEP);
 }
 

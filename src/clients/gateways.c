@@ -21,6 +21,7 @@
 #include "core/texts.h"
 #include "gateway_facts.h"
 #include "health/status_warn.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/ip_address.h"
 #include "lib/json_text.h"
@@ -681,10 +682,8 @@ struct gateways *
 gateways_new(const struct control_parts *parts, gateway_offer_fn *offers_writes,
     gateway_offer_fn *offers_reads, gateway_offer_fn *is_unreadable)
 {
-	struct gateways *g = calloc(1, sizeof(*g));
+	struct gateways *g = allocate(sizeof(*g));
 
-	if (g == NULL)
-		return NULL;
 	g->parts = g->facts.parts = parts;
 	g->local = parts->local;
 	g->lost = json_object();

@@ -14,10 +14,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "core/shorten.h"
 #include "host/directories.h"
 #include "host/service.h"
 #include "lib/agent_call.h"
@@ -25,19 +23,6 @@
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-
-#ifndef FAILOVERD_CONF_PATH
-#define FAILOVERD_CONF_PATH	"/etc/failoverd/failoverd.conf"
-#endif
-#ifndef FAILOVERD_SBINDIR
-#define FAILOVERD_SBINDIR	"/usr/sbin"
-#endif
-#ifndef FAILOVERD_PKGLIBDIR
-#define FAILOVERD_PKGLIBDIR	"/usr/lib/failoverd"
-#endif
-#ifndef FAILOVERD_BINDIR
-#define FAILOVERD_BINDIR	"/usr/bin"
-#endif
 
 #define LOOK_MS		50	/* between two looks at the socket */
 
@@ -51,8 +36,7 @@ static const char *const unit_dirs[] = {
 void
 launch_unit(const char *conf_file, char unit[UNIT_NAME_MAX])
 {
-	const char *slash = strrchr(conf_file, '/');
-	const char *name = slash != NULL ? slash + 1 : conf_file;
+	const char *name = basename(conf_file);
 	size_t len = strlen(name);
 
 	if (len > 5 && strcmp(name + len - 5, ".conf") == 0)
@@ -69,33 +53,17 @@ launch_is_service_managed(const char *conf_file)
 {
 	size_t dir = (size_t)(strrchr(FAILOVERD_CONF_PATH, '/') -
 	    FAILOVERD_CONF_PATH) + 1;
-	char path[CONF_PATH_MAX];
 	bool first = strcmp(conf_file, FAILOVERD_CONF_PATH) == 0;
 
 	if (!service_has_systemd() ||
 	    strncmp(conf_file, FAILOVERD_CONF_PATH, dir) != 0 ||
 	    strchr(conf_file + dir, '/') != NULL)
 		return false;
-	for (size_t i = 0; i < sizeof(unit_dirs) / sizeof(unit_dirs[0]); i++) {
-		snprintf(path, sizeof(path), "%s/%s", unit_dirs[i], first ?
-		    "failoverd.path" : "failoverd@.path");
-		if (access(path, F_OK) == 0)
+	for (size_t i = 0; i < sizeof(unit_dirs) / sizeof(unit_dirs[0]); i++)
+		if (access(PATH_JOIN(unit_dirs[i], first ? "failoverd.path" :
+		    "failoverd@.path"), F_OK) == 0)
 			return true;
-	}
 	return false;
-}
-
-/* The directory the running program stands in; "" when unknown. */
-static void
-own_directory(char *dir, size_t size)
-{
-	ssize_t n = readlink("/proc/self/exe", dir, size - 1);
-	char *slash;
-
-	dir[n < 0 ? 0 : n] = '\0';
-	slash = strrchr(dir, '/');
-	if (slash != NULL)
-		*slash = '\0';
 }
 
 int
@@ -105,7 +73,8 @@ launch_find_program(const char *name, char *path, size_t size, char *errmsg)
 	const char *const dirs[] = { own, FAILOVERD_PKGLIBDIR,
 	    FAILOVERD_SBINDIR, FAILOVERD_BINDIR };
 
-	own_directory(own, sizeof(own));
+	if (file_read_link("/proc/self/exe", own, sizeof(own)))
+		path_parent(own);
 	for (size_t i = 0; i < sizeof(dirs) / sizeof(dirs[0]); i++) {
 		int n = snprintf(path, size, "%s/%s", dirs[i], name);
 
@@ -211,7 +180,6 @@ launch_agent(const struct conf *conf, int timeout_ms, char *errmsg)
 	if (rc != 1)
 		say_why(conf, log_path, log_start, timeout_ms,
 		    rc < 0 || pidfd < 0, errmsg);
-	if (pidfd >= 0)
-		close(pidfd);
+	file_close(pidfd);
 	return rc == 1 ? 0 : -1;
 }

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "core/typed.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/file.h"
 #include "lib/file_shared.h"
@@ -223,7 +224,7 @@ postgres_walk(struct config_walk *walk, const char *path)
 static void
 collect(void *settings, const char *file, const struct config_line *line)
 {
-	char *value;
+	SCOPED_FREE char *value = NULL;
 
 	(void)file;
 	if (line->name[0] == '\0' || line->include != INCLUDE_NONE)
@@ -231,7 +232,6 @@ collect(void *settings, const char *file, const struct config_line *line)
 	value = config_line_value(line);
 	json_object_set_new_nocheck(settings, line->name,
 	    json_string_nocheck(value));
-	free(value);
 }
 
 json_t *
@@ -249,15 +249,12 @@ bool
 postgres_find_setting(const char *file, const char *name, const char *skip,
     char *value, size_t size)
 {
-	json_t *settings = postgres_read_settings(json_object(), file, skip);
+	json_auto_t *settings = postgres_read_settings(json_object(), file, skip);
 	char key[128];
-	bool found;
 
 	typed_word(name, key, sizeof(key));
-	found = json_object_get(settings, key) != NULL;
 	(void)snprintf(value, size, "%s", json_text(settings, key));
-	json_decref(settings);
-	return found;
+	return json_object_get(settings, key) != NULL;
 }
 
 /* ---- writing ---- */
@@ -380,8 +377,7 @@ postgres_alter_system(const char *data_dir, const char *name, const char *value,
 	const char *setting[] = { name, value };
 	const struct config_edit edit = { append_setting, setting,
 		.patience_ms = FILE_PATIENTLY_MS };
-	char path[PATH_MAX];
+	const char *path = PATH_JOIN(data_dir, POSTGRES_AUTO_CONF);
 
-	(void)snprintf(path, sizeof(path), "%s/" POSTGRES_AUTO_CONF, data_dir);
 	return postgres_edit(path, edit, errmsg) < 0 ? -1 : 0;
 }

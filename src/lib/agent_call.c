@@ -8,14 +8,15 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 #include "lib/json_text.h"
 
 #define BACKLOG_MS 5000
@@ -53,8 +54,7 @@ connect_once(struct agent_call *call)
 	    connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0)
 		return fd;
 	call->error = errno;
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	fail(call->errmsg, "could not connect to \"%s%s\": %s", path, name,
 	    call->error == EAGAIN ? "the agent does not accept connections" :
 				    strerror(call->error));
@@ -126,7 +126,7 @@ take_line(struct open_call *link, const char *text, size_t len)
 {
 	struct agent_call *call = link->call;
 	json_error_t error;
-	json_t *line = json_loadb(text, len, 0, &error);
+	json_auto_t *line = json_loadb(text, len, 0, &error);
 	const char *type = json_string_value(json_object_get(line, "type"));
 	const bool is_valid = type != NULL;
 
@@ -137,13 +137,13 @@ take_line(struct open_call *link, const char *text, size_t len)
 		link->result = json_incref(line);
 	else if (strcmp(type, "progress") == 0 && call->progress != NULL)
 		call->progress(call->context, json_text(line, "text"));
-	json_decref(line);
 	return is_valid && link->result == NULL;
 }
 
 static void
-receive_lines(struct open_call *link, char *buffer)
+receive_lines(struct open_call *link)
 {
+	SCOPED_FREE char *buffer = allocate(CONTROL_LINE_MAX);
 	const char *end;
 	size_t len = 0;
 	ssize_t n;
@@ -175,23 +175,17 @@ json_t *
 agent_call(struct agent_call *call, const char *cmd, json_t *args)
 {
 	struct open_call link = { call, -1, clock_now_ms(), NULL };
-	char *line = json_line(agent_request(cmd, args));
-	char *buffer = calloc(1, CONTROL_LINE_MAX);
+	SCOPED_FREE char *line = json_line(agent_request(cmd, args));
 
 	call->stage = CALL_ENCODING;
 	call->error = 0;
-	if (buffer == NULL)
-		fail(call->errmsg, "out of memory");
-	else if (line == NULL)
+	if (line == NULL)
 		fail(call->errmsg, "an argument is not valid UTF-8");
 	else if (strlen(line) > CONTROL_LINE_MAX)
 		fail(call->errmsg, "the arguments are too long");
 	else if (connect_agent(&link) == 0 && send_line(&link, line) == 0)
-		receive_lines(&link, buffer);
-	if (link.fd >= 0)
-		close(link.fd);
-	free(buffer);
-	free(line);
+		receive_lines(&link);
+	file_close(link.fd);
 	return link.result;
 }
 

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -73,9 +74,9 @@ background_try(uv_loop_t *loop, struct background *series,
 {
 	struct background_call *call;
 
-	if ((series != NULL && series->busy) ||
-	    (call = malloc(sizeof(*call) + size)) == NULL)
+	if (series != NULL && series->busy)
 		return false;
+	call = allocate(sizeof(*call) + size);
 	*call = (struct background_call){ .work.data = call,
 		.series = series,
 		.run = run,

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "core/shorten.h"
+#include "lib/allocate.h"
 #include "lib/child_process.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
@@ -302,8 +303,7 @@ spawn(struct child *child, bool dies_with_caller, char *errmsg)
 		child->pid = child_spawn(&process, errmsg);
 	}
 	for (int i = 0; i < 3; i++)
-		if (fds[i] != -1)
-			close(fds[i]);
+		file_close(fds[i]);
 }
 
 static struct child *
@@ -314,12 +314,12 @@ start(uv_loop_t *loop, const struct child_spec *spec, bool dies_with_caller,
 	struct child *child;
 
 	errmsg[0] = '\0';
-	if (program[0] != '/' || (child = calloc(1, sizeof(*child))) == NULL) {
-		fail(errmsg, "could not run \"%s\": %s", program,
-		    program[0] != '/' ? "its path is not absolute" :
-		    "out of memory");
+	if (program[0] != '/') {
+		fail(errmsg, "could not run \"%s\": its path is not absolute",
+		    program);
 		return NULL;
 	}
+	child = allocate(sizeof(*child));
 	shorten_copy(child->name, sizeof(child->name), basename(program));
 	child->spec = *spec;
 	if (spec->users_command != NULL)

@@ -234,8 +234,7 @@ child_read_log(const char *log, off_t from, size_t max_bytes)
 	const int fd = open(log, O_RDONLY | O_CLOEXEC);
 	char *text = child_read_output(fd, from, max_bytes);
 
-	if (fd >= 0)
-		(void)close(fd);
+	file_close(fd);
 	return text;
 }
 

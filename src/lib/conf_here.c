@@ -10,9 +10,9 @@
 #include <netdb.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "lib/fail.h"
+#include "lib/file.h"
 
 /*
  * Checks that a socket can be bound to the address.  No port is given, so that
@@ -40,8 +40,7 @@ check_local(const char *key, const char *address, const char *default_port,
 	fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd >= 0 && bind(fd, found->ai_addr, found->ai_addrlen) != 0)
 		error = errno;
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	freeaddrinfo(found);
 	if (error != EADDRNOTAVAIL)
 		return 0;

@@ -57,15 +57,15 @@ static const struct {
 
 /*
  * Reads the file without libconfig, whose reader would exit the process if
- * given a directory and would follow @include directives.
+ * given a directory and would follow @include directives.  Returns the length, or -1.
  */
-static int
-read_file(const char *path, char *text, size_t size, size_t *len, char *errmsg)
+static ssize_t
+read_file(const char *path, char *text, size_t size, char *errmsg)
 {
-	struct stat st;
-	ssize_t n = -1;
 	const int flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK;
 	int fd = open(path, flags | O_NOFOLLOW);
+	struct stat st;
+	ssize_t len;
 
 	if (fd < 0 && errno == ELOOP) {
 		const bool has_changed = owner_assume(PATH_PARENT(path));
@@ -73,7 +73,6 @@ read_file(const char *path, char *text, size_t size, size_t *len, char *errmsg)
 		fd = open(path, flags);
 		owner_return(has_changed);
 	}
-	*len = 0;
 	if (fd < 0 && errno == ENOENT)
 		return fail(errmsg,
 		    "could not open file \"%s\": %s; create it with "
@@ -82,21 +81,15 @@ read_file(const char *path, char *text, size_t size, size_t *len, char *errmsg)
 		    path, strerror(errno));
 	if (fd < 0)
 		return file_fail(errmsg, "open file", path);
-	if (fstat(fd, &st) == 0 && !S_ISREG(st.st_mode)) {
-		close(fd);
-		return fail(errmsg, "\"%s\" is not a regular file", path);
-	}
-	n = file_read_all(fd, text, size);
-	*len = n > 0 ? (size_t)n : 0;
-	if (n < 0)
+	if (fstat(fd, &st) == 0 && !S_ISREG(st.st_mode))
+		len = fail(errmsg, "\"%s\" is not a regular file", path);
+	else if ((len = file_read_all(fd, text, size)) < 0)
 		file_fail(errmsg, "read file", path);
+	else if ((size_t)len == size)
+		len = fail(errmsg, "file \"%s\" is longer than %zu bytes", path,
+		    size - 1);
 	close(fd);
-	if (n < 0)
-		return -1;
-	if (*len < size)
-		return 0;
-	fail(errmsg, "file \"%s\" is longer than %zu bytes", path, size - 1);
-	return -1;
+	return len;
 }
 
 /* Converts Windows ("\r\n") and old Mac ("\r") line endings to "\n". */
@@ -116,11 +109,11 @@ normalize_newlines(char *text)
 int
 conf_text_read(const char *path, char *text, size_t size, char *errmsg)
 {
-	size_t len;
+	const ssize_t len = read_file(path, text, size, errmsg);
 
-	if (read_file(path, text, size, &len, errmsg) != 0)
+	if (len < 0)
 		return -1;
-	return conf_text_normalize(path, text, len, errmsg);
+	return conf_text_normalize(path, text, (size_t)len, errmsg);
 }
 
 int
@@ -463,21 +456,14 @@ conf_text_explain(const char *path, const char *text, int line,
 static int
 refuse_include(const char *path, const char *text, char *errmsg)
 {
-	const char *line = text;
-	int number = 1;
-
-	while (line != NULL) {
-		line += strspn(line, " \t\r\f\v");
-		if (strncmp(line, "@include", 8) == 0)
+	for (int number = 1; *text != '\0'; number++) {
+		if (text_starts(text + strspn(text, BLANKS), "@include"))
 			return fail(errmsg,
 			    "%s:%d: \"@include\" is not "
 			    "supported; all keys must be in one file",
 			    path, number);
-		line = strchr(line, '\n');
-		if (line != NULL) {
-			line++;
-			number++;
-		}
+		text = strchrnul(text, '\n');
+		text += *text == '\n';
 	}
 	return 0;
 }

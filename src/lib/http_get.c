@@ -15,6 +15,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/allocate.h"
 #include "lib/conf.h"
 #include "lib/ip_address.h"
 #include "lib/workers.h"
@@ -270,10 +271,9 @@ int
 http_get(uv_loop_t *loop, const char *address, const char *path,
     uint32_t timeout_ms, http_get_fn *done, void *arg)
 {
-	struct get *get = calloc(1, sizeof(*get));
+	struct get *get = allocate(sizeof(*get));
 
-	if (get == NULL ||
-	    make_request(&get->request, address, path, false) != 0 ||
+	if (make_request(&get->request, address, path, false) != 0 ||
 	    uv_tcp_init(loop, &get->tcp) != 0) {
 		free(get);
 		return -1;

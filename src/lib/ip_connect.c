@@ -11,6 +11,7 @@
 
 #include "lib/conf.h"
 #include "lib/fail.h"
+#include "lib/file.h"
 
 int
 ip_connect(const struct addrinfo *list, int timeout_ms)
@@ -78,8 +79,7 @@ ip_find_source(const char *to, char *source, socklen_t size)
 		NI_NUMERICHOST) == 0;
 	if (found)
 		source[strcspn(source, "%")] = '\0';
-	if (fd >= 0)
-		close(fd);
+	file_close(fd);
 	freeaddrinfo(one);
 	return found;
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
 
@@ -20,14 +21,11 @@ static const char missing[] = "";
 static bool
 read_bytes(const json_t *value, char *text, size_t size)
 {
-	char *bytes = json_to_bytes(value);
-	json_t *again = json_from_bytes(bytes);
-	const bool fits = bytes != NULL && json_equal(value, again) &&
-	    (size_t)snprintf(text, size, "%s", bytes) < size;
+	SCOPED_FREE char *bytes = json_to_bytes(value);
+	json_auto_t *again = json_from_bytes(bytes);
 
-	json_decref(again);
-	free(bytes);
-	return fits;
+	return bytes != NULL && json_equal(value, again) &&
+	    (size_t)snprintf(text, size, "%s", bytes) < size;
 }
 
 static bool

@@ -3,10 +3,12 @@
  */
 #include "lib/json_text.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 
 /*
  * Text may be invalid UTF-8, because a server uses another encoding or a
@@ -17,47 +19,33 @@ json_t *
 control_text(const char *text)
 {
 	json_t *string = json_string(text);
-	char *plain, *at;
+	SCOPED_FREE char *plain = NULL;
 
 	if (string != NULL)
 		return string;
-	plain = strdup(text);
-	for (at = plain; at != NULL && *at != '\0'; at++)
+	plain = allocate_text(text);
+	for (char *at = plain; *at != '\0'; at++)
 		if ((unsigned char)*at >= 0x80)
 			*at = '?';
-	string = json_string(plain != NULL ? plain : "");
-	free(plain);
-	return string;
+	return json_string(plain);
 }
 
 json_t *
 json_message(const char *text)
 {
-	char *copy = strdup(text);
-	json_t *string = json_string(copy != NULL ? text_clean(copy) : "");
+	SCOPED_FREE char *copy = allocate_text(text);
 
-	free(copy);
-	return string;
+	return json_string(text_clean(copy));
 }
 
 char *
 json_line(json_t *value)
 {
-	char *text = json_dumps(value, JSON_COMPACT);
+	SCOPED_FREE char *text = json_dumps(value, JSON_COMPACT);
 	char *line;
-	size_t len;
 
 	json_decref(value);
-	if (text == NULL)
-		return NULL;
-	len = strlen(text);
-	line = realloc(text, len + 2);
-	if (line == NULL) {
-		free(text);
-		return NULL;
-	}
-	memcpy(line + len, "\n", 2);
-	return line;
+	return text != NULL && asprintf(&line, "%s\n", text) >= 0 ? line : NULL;
 }
 
 const char *
@@ -173,8 +161,7 @@ json_t *
 json_from_bytes(const char *bytes)
 {
 	const unsigned char *from = (const unsigned char *)bytes;
-	char *text = bytes != NULL ? malloc(2 * strlen(bytes) + 1) : NULL;
-	json_t *string;
+	SCOPED_FREE char *text = bytes != NULL ? malloc(2 * strlen(bytes) + 1) : NULL;
 	size_t len = 0;
 
 	if (text == NULL)
@@ -185,9 +172,7 @@ json_from_bytes(const char *bytes)
 		text[len++] = (char)(*from >= 0x80 ? *from & 0xbf : *from);
 	}
 	text[len] = '\0';
-	string = json_string(text);
-	free(text);
-	return string;
+	return json_string(text);
 }
 
 char *

@@ -296,8 +296,7 @@ log_line(enum log_level level, const char *tag, const char *format, va_list ap)
 		n = snprintf(text, sizeof(text), "%lu lines were lost because "
 		    "the log output was blocked", lost);
 		if (!line_out(LOG_LEVEL_WARNING, "log", text, (size_t)n)) {
-			__atomic_add_fetch(&log_lost, lost + 1,
-			    __ATOMIC_RELAXED);
+			log_lost_lines(lost + 1);
 			goto out;
 		}
 	}
@@ -313,7 +312,7 @@ log_line(enum log_level level, const char *tag, const char *format, va_list ap)
 	}
 	len = one_line(text, len);
 	if (!line_out(level, tag, text, len))
-		__atomic_add_fetch(&log_lost, 1, __ATOMIC_RELAXED);
+		log_lost_lines(1);
 out:
 	errno = saved_errno;
 }

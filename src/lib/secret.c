@@ -10,6 +10,7 @@
 
 #include "core/texts.h"
 #include "core/typed.h"
+#include "lib/allocate.h"
 #include "lib/conf_text.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -60,9 +61,7 @@ secret_whole_environment(void)
 	while (environ[count] != NULL)
 		count++;
 	free(whole);
-	whole = calloc(count + hidden_count + 1, sizeof(*whole));
-	if (whole == NULL)
-		return environ;
+	whole = allocate((count + hidden_count + 1) * sizeof(*whole));
 	memcpy(whole, environ, count * sizeof(*whole));
 	memcpy(whole + count, hidden, hidden_count * sizeof(*whole));
 	return whole;

@@ -6,7 +6,6 @@
 #include "lib/secret_file.h"
 
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <linux/magic.h>
 #include <stdlib.h>
 #include <string.h>

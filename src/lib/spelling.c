@@ -4,14 +4,9 @@
 #include "lib/spelling.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define WORD_MAX 32
-
-static unsigned
-least(unsigned a, unsigned b)
-{
-	return a < b ? a : b;
-}
 
 unsigned
 text_distance(const char *a, const char *b)
@@ -29,11 +24,11 @@ text_distance(const char *a, const char *b)
 				continue;
 			}
 			best = cost[i - 1][j - 1] + (a[i - 1] != b[j - 1]);
-			best = least(best, cost[i - 1][j] + 1);
-			best = least(best, cost[i][j - 1] + 1);
+			best = MIN(best, cost[i - 1][j] + 1);
+			best = MIN(best, cost[i][j - 1] + 1);
 			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] &&
 			    a[i - 2] == b[j - 1])
-				best = least(best, cost[i - 2][j - 2] + 1);
+				best = MIN(best, cost[i - 2][j - 2] + 1);
 			cost[i][j] = best;
 		}
 	return cost[m][n];

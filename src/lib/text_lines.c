@@ -70,8 +70,7 @@ text_lines_split(const char *path, const char *bytes, size_t len, char *errmsg)
 json_t *
 text_lines_read(const char *path, char *errmsg)
 {
-	char *bytes = malloc(TEXT_LINES_MAX_BYTES + 2);
-	json_t *lines = NULL;
+	SCOPED_FREE char *bytes = malloc(TEXT_LINES_MAX_BYTES + 2);
 	const ssize_t len = bytes != NULL ?
 	    file_read_head(path, bytes, TEXT_LINES_MAX_BYTES + 2) :
 	    -1;
@@ -81,7 +80,6 @@ text_lines_read(const char *path, char *errmsg)
 	else if ((size_t)len > TEXT_LINES_MAX_BYTES)
 		fail(errmsg, "\"%s\" is larger than 1 MB", path);
 	else
-		lines = text_lines_split(path, bytes, (size_t)len, errmsg);
-	free(bytes);
-	return lines;
+		return text_lines_split(path, bytes, (size_t)len, errmsg);
+	return NULL;
 }

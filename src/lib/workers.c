@@ -9,12 +9,11 @@
 #include <netdb.h>
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
-#include <time.h>
 
+#include "lib/allocate.h"
 #include "lib/clock.h"
 
-#define DRAIN_PAUSE_NS 2000000L
+#define DRAIN_PAUSE_MS 2
 
 enum job_state {
 	JOB_QUEUED,
@@ -252,10 +251,8 @@ int
 workers_queue(uv_loop_t *loop, enum workers_kind kind, uv_work_t *request,
     uv_work_cb run, uv_after_work_cb done)
 {
-	struct worker_job *job = calloc(1, sizeof(*job));
+	struct worker_job *job = allocate(sizeof(*job));
 
-	if (job == NULL)
-		return UV_ENOMEM;
 	job->kind = kind;
 	job->request = request;
 	job->run = run;
@@ -268,20 +265,14 @@ workers_resolve(uv_loop_t *loop, uv_getaddrinfo_t *request,
     uv_getaddrinfo_cb done, const char *host, const char *service,
     const struct addrinfo *hints)
 {
-	struct worker_job *job = calloc(1, sizeof(*job));
+	struct worker_job *job = allocate(sizeof(*job));
 
-	if (job == NULL)
-		return UV_ENOMEM;
 	job->kind = WORKERS_NAMES;
 	job->request = request;
 	job->resolved = done;
 	job->hints = *hints;
-	job->host = strdup(host);
-	job->service = service != NULL ? strdup(service) : NULL;
-	if (job->host == NULL || (service != NULL && job->service == NULL)) {
-		free_job(job);
-		return UV_ENOMEM;
-	}
+	job->host = allocate_text(host);
+	job->service = service != NULL ? allocate_text(service) : NULL;
 	if (resolve(job, AI_NUMERICHOST | AI_NUMERICSERV) == 0)
 		job->state = JOB_OVER;
 	return submit(loop, job);
@@ -338,7 +329,6 @@ has_work(enum workers_kind kind)
 bool
 workers_drain(int64_t limit_ms)
 {
-	const struct timespec pause = { 0, DRAIN_PAUSE_NS };
 	const monotime_t until = monotime_add_ms(monotime_now(), limit_ms);
 	enum workers_kind kind;
 	bool drained = true;
@@ -346,7 +336,7 @@ workers_drain(int64_t limit_ms)
 	for (kind = 0; kind < WORKERS_KIND_COUNT; kind++) {
 		while (has_work(kind) && workers_busy_ms(kind) < limit_ms &&
 		    monotime_before(monotime_now(), until))
-			nanosleep(&pause, NULL);
+			clock_pause_ms(DRAIN_PAUSE_MS);
 		drained = drained && !has_work(kind);
 	}
 	return drained;

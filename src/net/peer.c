@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
 #include "lib/ip_address.h"
@@ -744,12 +745,8 @@ peers_start(uv_loop_t *loop, SSL_CTX *ctx, const char *listen,
     const struct peer_hello *hello, const struct peer_callbacks *callbacks,
     void *arg, char *errmsg)
 {
-	struct peers *peers = calloc(1, sizeof(*peers));
+	struct peers *peers = allocate(sizeof(*peers));
 
-	if (peers == NULL) {
-		snprintf(errmsg, ERRMSG_MAX, "out of memory");
-		return NULL;
-	}
 	/* A write to a peer that has gone must be an error, not the end. */
 	signal(SIGPIPE, SIG_IGN);
 	peers->loop = loop;
@@ -873,14 +870,14 @@ peers_stop(struct peers *peers)
 {
 	if (peers->stopped)
 		return;
-	peers->stopped = true;
 	uv_close((uv_handle_t *)&peers->accepting, on_listener_closed);
 	for (unsigned i = 0; i < peers->listener_count; i++)
 		uv_close((uv_handle_t *)&peers->listeners[i],
 		    on_listener_closed);
 	for (struct link *link = peers->links; link != NULL; link = link->next)
 		link_close(link, "this agent is stopping");
-	dial_stop(peers);
+	peers_set_targets(peers, NULL, 0);
+	peers->stopped = true;
 }
 
 bool

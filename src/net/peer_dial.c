@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "lib/allocate.h"
 #include "lib/conf.h"
 #include "lib/log.h"
 #include "lib/workers.h"
@@ -28,8 +29,7 @@
 static void
 free_addresses(struct target *target)
 {
-	if (target->addresses != NULL)
-		freeaddrinfo(target->addresses);
+	uv_freeaddrinfo(target->addresses);
 	target->addresses = target->next_address = NULL;
 }
 
@@ -161,8 +161,7 @@ on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
 
 	target->is_resolving = false;
 	if (!target->wanted) {
-		if (list != NULL)
-			freeaddrinfo(list);
+		uv_freeaddrinfo(list);
 		reap(target);
 		return;
 	}
@@ -341,13 +340,8 @@ is_superfluous(const struct peers *peers, const struct peer_target *targets,
 static void
 add_target(struct peers *peers, const struct peer_target *want)
 {
-	struct target *target = calloc(1, sizeof(*target));
+	struct target *target = allocate(sizeof(*target));
 
-	if (target == NULL) {
-		log_error("peer", "could not add the address of a peer: out of "
-		    "memory");
-		return;
-	}
 	target->peers = peers;
 	target->want = *want;
 	target->wanted = true;
@@ -401,16 +395,5 @@ peers_set_targets(struct peers *peers, const struct peer_target *targets,
 		if (!is_superfluous(peers, targets, count, i) &&
 		    find_target(peers, &targets[i]) == NULL)
 			add_target(peers, &targets[i]);
-	}
-}
-
-void
-dial_stop(struct peers *peers)
-{
-	for (struct target *t = peers->targets; t != NULL; t = t->next) {
-		if (t->wanted) {
-			t->wanted = false;
-			forget(t);
-		}
 	}
 }

@@ -92,6 +92,5 @@ void	dial_link_up(struct link *link);
 void	dial_link_closed(struct link *link);
 /* A link that was up has ended: whoever did not call because of it may. */
 void	dial_wake(const struct link *link);
-void	dial_stop(struct peers *peers);
 
 #endif

@@ -315,13 +315,6 @@ link_set_up(struct link *link)
 	SSL_clear_mode(link->ssl, SSL_MODE_RELEASE_BUFFERS);
 }
 
-static void
-on_shutdown(uv_shutdown_t *request, int status)
-{
-	(void)request;
-	(void)status;
-}
-
 /*
  * A close with bytes unread would make the kernel send a reset, and a reset
  * can overtake the last words.  So the other side closes first, or time does.
@@ -341,8 +334,7 @@ link_linger(struct link *link, const char *reason)
 	if (link->state == LINK_CLOSED)
 		return;
 	link->state = LINK_LINGER;
-	if (uv_shutdown(&link->ending, (uv_stream_t *)&link->tcp,
-	    on_shutdown) != 0 ||
+	if (uv_shutdown(&link->ending, (uv_stream_t *)&link->tcp, NULL) != 0 ||
 	    uv_timer_start(&link->timer, on_deadline, LINGER_MS, 0) != 0)
 		link_close(link, reason);
 }

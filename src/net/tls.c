@@ -15,6 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "secret_proof.h"
 
@@ -55,9 +57,8 @@ get_note(SSL *ssl)
 	struct note *note = SSL_get_ex_data(ssl, note_index());
 
 	if (note == NULL) {
-		note = calloc(1, sizeof(*note));
-		if (note != NULL &&
-		    SSL_set_ex_data(ssl, note_index(), note) != 1) {
+		note = allocate(sizeof(*note));
+		if (SSL_set_ex_data(ssl, note_index(), note) != 1) {
 			free(note);
 			note = NULL;
 		}
@@ -200,26 +201,21 @@ tls_explain(const SSL *ssl, char *errmsg)
 {
 	unsigned long error = ERR_peek_error();
 	int code = ERR_GET_REASON(error);
+	const bool is_of_tls = ERR_GET_LIB(error) == ERR_LIB_SSL;
+	const char *meaning = NULL;
 
-	if (error == 0) {
+	for (size_t i = 0; is_of_tls && i < COUNT_OF(meanings); i++)
+		if (meanings[i].reason == code)
+			meaning = meanings[i].text;
+	if (error == 0)
 		fail(errmsg, "the TLS connection was closed unexpectedly");
-		return;
-	}
-	if (ERR_GET_LIB(error) == ERR_LIB_SSL &&
-	    code == SSL_R_CERTIFICATE_VERIFY_FAILED) {
+	else if (is_of_tls && code == SSL_R_CERTIFICATE_VERIFY_FAILED)
 		explain_verify(ssl, errmsg);
-		ERR_clear_error();
-		return;
-	}
-	for (size_t i = 0; i < sizeof(meanings) / sizeof(meanings[0]); i++) {
-		if (ERR_GET_LIB(error) == ERR_LIB_SSL &&
-		    meanings[i].reason == code) {
-			fail(errmsg, "%s", meanings[i].text);
-			ERR_clear_error();
-			return;
-		}
-	}
-	fail(errmsg, "TLS error: %s", tls_reason());
+	else if (meaning != NULL)
+		fail(errmsg, "%s", meaning);
+	else
+		fail(errmsg, "TLS error: %s", tls_reason());
+	ERR_clear_error();
 }
 
 /* The one name that CN and subjectAltName agree upon. */
@@ -267,17 +263,15 @@ int
 tls_peer_identity(SSL *ssl, char name[NAME_MAX_LEN + 1],
     uint8_t key_hash[KEY_HASH_LEN], char *errmsg)
 {
-	X509 *cert = SSL_get1_peer_certificate(ssl);
-	int rc = -1;
+	X509 *cert = SSL_get0_peer_certificate(ssl);
 
 	name[0] = '\0';
 	memset(key_hash, 0, KEY_HASH_LEN);
 	if (cert == NULL || SSL_get_verify_result(ssl) != X509_V_OK)
-		fail(errmsg, "the peer has no verified certificate");
-	else if (certificate_name(cert, name, errmsg) == 0)
-		rc = tls_hash_of_key(cert, key_hash, errmsg);
-	X509_free(cert);
-	return rc;
+		return fail(errmsg, "the peer has no verified certificate");
+	if (certificate_name(cert, name, errmsg) != 0)
+		return -1;
+	return tls_hash_of_key(cert, key_hash, errmsg);
 }
 
 /* Every certificate of ca_file becomes an anchor: two while a CA changes. */
@@ -349,32 +343,42 @@ load_certificate(SSL_CTX *ctx, const char *cert_file, const char *node,
 	return rc;
 }
 
+/* Returns NULL, or why the certificate does not lead to an anchor of ctx. */
+static const char *
+chain_fault(SSL_CTX *ctx, X509 *cert, STACK_OF(X509) *chain,
+    unsigned long flags)
+{
+	X509_STORE_CTX *check = X509_STORE_CTX_new();
+	const char *fault = NULL;
+
+	if (check == NULL || X509_STORE_CTX_init(check,
+	    SSL_CTX_get_cert_store(ctx), cert, chain) != 1) {
+		fault = tls_reason();
+	} else {
+		X509_STORE_CTX_set_flags(check, flags);
+		if (X509_verify_cert(check) != 1)
+			fault = X509_verify_cert_error_string(
+			    X509_STORE_CTX_get_error(check));
+	}
+	X509_STORE_CTX_free(check);
+	return fault;
+}
+
 /* Better to say it at start than to be refused by every peer. */
 static int
 check_own_chain(SSL_CTX *ctx, const char *ca_file, const char *cert_file,
     char *errmsg)
 {
-	X509_STORE_CTX *check = X509_STORE_CTX_new();
 	STACK_OF(X509) *chain = NULL;
-	int rc = 0;
+	const char *fault;
 
 	SSL_CTX_get0_chain_certs(ctx, &chain);
-	if (check == NULL || X509_STORE_CTX_init(check,
-	    SSL_CTX_get_cert_store(ctx), SSL_CTX_get0_certificate(ctx),
-	    chain) != 1) {
-		rc = fail(errmsg, "could not check the certificate in \"%s\": "
-		    "%s", cert_file, tls_reason());
-	} else {
-		X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
-		if (X509_verify_cert(check) != 1)
-			rc = fail(errmsg, "the certificate in \"%s\" was not "
-			    "issued by the CA in \"%s\": %s", cert_file,
-			    ca_file, X509_verify_cert_error_string(
-			    X509_STORE_CTX_get_error(check)));
-	}
-	X509_STORE_CTX_free(check);
-	ERR_clear_error();
-	return rc;
+	fault = chain_fault(ctx, SSL_CTX_get0_certificate(ctx), chain,
+	    X509_V_FLAG_NO_CHECK_TIME);
+	if (fault != NULL)
+		return fail(errmsg, "the certificate in \"%s\" was not issued "
+		    "by the CA in \"%s\": %s", cert_file, ca_file, fault);
+	return 0;
 }
 
 /* The certificates behind the first one of a text; the caller frees them. */
@@ -407,22 +411,13 @@ static int
 judge_chain(SSL_CTX *anchors, const char *ca_file, X509 *cert,
     STACK_OF(X509) *chain, char *errmsg)
 {
-	X509_STORE_CTX *check = X509_STORE_CTX_new();
-	int rc = -1;
+	const char *fault = chain_fault(anchors, cert, chain, 0);
 
-	if (check == NULL || X509_STORE_CTX_init(check,
-	    SSL_CTX_get_cert_store(anchors), cert, chain) != 1)
-		fail(errmsg, "could not check a certificate: %s",
-		    tls_reason());
-	else if (X509_verify_cert(check) == 1)
-		rc = 0;
-	else
-		fail(errmsg, "the certificate does not chain to a CA in "
+	if (fault != NULL)
+		return fail(errmsg, "the certificate does not chain to a CA in "
 		    "\"%s\": %s; append any intermediate certificates to the "
-		    "certificate file", ca_file, X509_verify_cert_error_string(
-		    X509_STORE_CTX_get_error(check)));
-	X509_STORE_CTX_free(check);
-	return rc;
+		    "certificate file", ca_file, fault);
+	return 0;
 }
 
 int

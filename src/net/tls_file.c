@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/allocate.h"
 #include "lib/conf.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -46,67 +47,49 @@ tls_no_passphrase(char *text, int size, int writing, void *arg)
  * Files
  */
 
-/* NULL with errmsg; the caller frees it with OPENSSL_clear_free(size + 1). */
-static char *
-read_whole(const char *path, size_t *size, bool secret, char *errmsg)
+static BIO *
+read_into_bio(int fd, const char *path, size_t size, char *errmsg)
 {
-	struct stat st;
-	char *text = NULL;
-	ssize_t n = 0;
-	int fd;
+	char *text = allocate(size);
+	const ssize_t n = file_read_all(fd, text, size);
+	BIO *bio = NULL;
 
-	if (file_before_read(path, errmsg) != 0)
-		return NULL;
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	if (fd < 0 || fstat(fd, &st) != 0) {
-		file_fail(errmsg, "open file", path);
-		goto failed;
-	}
-	if (!S_ISREG(st.st_mode) || st.st_size <= 0 || st.st_size > FILE_MAX) {
-		fail(errmsg, "\"%s\" is not a regular file with a size between "
-		    "1 and %d bytes", path,
-		    FILE_MAX);
-		goto failed;
-	}
-	if (secret && secret_file_check(path, geteuid(), SECRET_FILE_STRICT,
-	    errmsg, NULL) != 0)
-		goto failed;
-	*size = (size_t)st.st_size;
-	text = OPENSSL_zalloc(*size + 1);
-	if (text != NULL)
-		n = file_read_all(fd, text, *size);
-	if (n != st.st_size) {
+	if (n != (ssize_t)size) {
 		fail(errmsg, "could not read file \"%s\": %s", path,
 		    n < 0 ? strerror(errno) : "the file shrank while it was "
 		    "being read");
-		goto failed;
-	}
-	close(fd);
-	return text;
-failed:
-	OPENSSL_clear_free(text, text == NULL ? 0 : *size + 1);
-	if (fd >= 0)
-		close(fd);
-	return NULL;
-}
-
-BIO *
-tls_read_bio(const char *path, bool secret, char *errmsg)
-{
-	size_t size = 0;
-	char *text = read_whole(path, &size, secret, errmsg);
-	BIO *bio;
-
-	if (text == NULL)
-		return NULL;
-	bio = BIO_new(BIO_s_secmem());
-	if (bio == NULL || BIO_write(bio, text, (int)size) != (int)size) {
+	} else if ((bio = BIO_new(BIO_s_secmem())) == NULL ||
+	    BIO_write(bio, text, (int)size) != (int)size) {
 		fail(errmsg, "could not read file \"%s\": %s", path,
 		    tls_reason());
 		BIO_free(bio);
 		bio = NULL;
 	}
-	OPENSSL_clear_free(text, size + 1);
+	explicit_bzero(text, size);
+	free(text);
+	return bio;
+}
+
+BIO *
+tls_read_bio(const char *path, bool secret, char *errmsg)
+{
+	struct stat st;
+	BIO *bio = NULL;
+	int fd;
+
+	if (file_before_read(path, errmsg) != 0)
+		return NULL;
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0 || fstat(fd, &st) != 0)
+		file_fail(errmsg, "open file", path);
+	else if (!S_ISREG(st.st_mode) || st.st_size <= 0 ||
+	    st.st_size > FILE_MAX)
+		fail(errmsg, "\"%s\" is not a regular file with a size between "
+		    "1 and %d bytes", path, FILE_MAX);
+	else if (!secret || secret_file_check(path, geteuid(),
+	    SECRET_FILE_STRICT, errmsg, NULL) == 0)
+		bio = read_into_bio(fd, path, (size_t)st.st_size, errmsg);
+	file_close(fd);
 	return bio;
 }
 

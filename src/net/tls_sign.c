@@ -12,7 +12,6 @@
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -153,13 +152,9 @@ tls_make_ca(const char *cluster, const char *key_file, const char *cert_file,
 		goto out;
 	}
 	/* The key last: who finds it finds its certificate too. */
-	if (tls_write_new(cert_file, bio, errmsg) != 0)
-		goto out;
-	if (tls_write_key(key_file, key, errmsg) != 0) {
+	if (tls_write_new(cert_file, bio, errmsg) == 0 &&
+	    (rc = tls_write_key(key_file, key, errmsg)) != 0)
 		unlink(cert_file);
-		goto out;
-	}
-	rc = 0;
 out:
 	X509_free(cert);
 	EVP_PKEY_free(key);
@@ -372,9 +367,8 @@ tls_sign_request(const char *ca_key_file, const char *ca_cert_file,
 		    "%s", node, tls_reason());
 		goto out;
 	}
-	if (tls_hash_of_key(cert, key_hash, errmsg) != 0)
-		goto out;
-	rc = tls_take_pem(bio, cert_text, errmsg);
+	if (tls_hash_of_key(cert, key_hash, errmsg) == 0)
+		rc = tls_take_pem(bio, cert_text, errmsg);
 out:
 	ERR_clear_error();
 	X509_free(cert);
@@ -395,30 +389,21 @@ tls_cross_sign(const char *old_key_file, const char *old_cert_file,
 	X509 *new = old == NULL ? NULL : tls_read_certificate(new_cert_file,
 	    errmsg);
 	BIO *bio = BIO_new(BIO_s_mem());
-	X509 *cross = NULL;
 	int rc = -1;
 
 	cross_text[0] = '\0';
-	if (new == NULL)
-		goto out;
-	cross = X509_dup(new);
-	if (bio == NULL || cross == NULL || !set_serial(cross) ||
-	    X509_set_issuer_name(cross, X509_get_subject_name(old)) != 1)
-		goto failed;
-	while (X509_get_ext_count(cross) > 0)
-		X509_EXTENSION_free(X509_delete_ext(cross, 0));
-	if (!tls_add_ca_extensions(cross, old, "critical,CA:TRUE,pathlen:0") ||
-	    !add_extension(cross, old, NID_authority_key_identifier,
-	    "keyid:always") || X509_sign(cross, key, digest_of(key)) == 0 ||
-	    PEM_write_bio_X509(bio, cross) != 1)
-		goto failed;
-	rc = tls_take_pem(bio, cross_text, errmsg);
-	goto out;
-failed:
-	fail(errmsg, "could not cross-sign the new CA with the old one: %s",
-	    tls_reason());
-out:
-	X509_free(cross);
+	while (new != NULL && X509_get_ext_count(new) > 0)
+		X509_EXTENSION_free(X509_delete_ext(new, 0));
+	if (new != NULL && bio != NULL && set_serial(new) &&
+	    X509_set_issuer_name(new, X509_get_subject_name(old)) == 1 &&
+	    tls_add_ca_extensions(new, old, "critical,CA:TRUE,pathlen:0") &&
+	    add_extension(new, old, NID_authority_key_identifier,
+	    "keyid:always") && X509_sign(new, key, digest_of(key)) != 0 &&
+	    PEM_write_bio_X509(bio, new) == 1)
+		rc = tls_take_pem(bio, cross_text, errmsg);
+	else if (new != NULL)
+		fail(errmsg, "could not cross-sign the new CA with the old "
+		    "one: %s", tls_reason());
 	X509_free(new);
 	X509_free(old);
 	EVP_PKEY_free(key);

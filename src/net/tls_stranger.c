@@ -8,10 +8,10 @@
 #include <openssl/err.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "core/shorten.h"
 #include "core/texts.h"
+#include "lib/file.h"
 #include "lib/ip_address.h"
 #include "tls_internal.h"
 
@@ -54,7 +54,6 @@ tls_stranger_find(const char *address, struct tls_stranger *found)
 	SSL_free(ssl);
 	SSL_CTX_free(ctx);
 	ERR_clear_error();
-	if (fd >= 0)
-		(void)close(fd);
+	file_close(fd);
 	return is_agent;
 }

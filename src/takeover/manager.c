@@ -68,12 +68,10 @@ read_environment(pid_t pid)
 bool
 manager_environment(pid_t pid, const char *name, char *value, size_t size)
 {
-	json_t *variables = read_environment(pid);
-	bool found = json_object_get(variables, name) != NULL;
+	json_auto_t *variables = read_environment(pid);
 
 	snprintf(value, size, "%s", json_text(variables, name));
-	json_decref(variables);
-	return found;
+	return json_object_get(variables, name) != NULL;
 }
 
 /*
@@ -224,32 +222,23 @@ static json_t *
 load_config(const struct process *process, const char *data_dir,
     char path[PATH_BUFFER_SIZE], char *errmsg)
 {
-	json_t *environment = read_environment(process->pid), *config;
+	json_auto_t *environment = read_environment(process->pid);
+	const bool is_repmgr = process->kind == MANAGER_REPMGR;
+	const char *name = is_repmgr ? repmgr_argument(process) :
+				       patroni_argument(process);
 
-	if (process->kind == MANAGER_REPMGR) {
-		const char *name = repmgr_argument(process);
-
-		if (name[0] != '\0')
-			resolve_argument(process, name, environment, path);
-		else if (!manager_search_config("", MANAGER_REPMGR, data_dir,
-			     path))
-			resolve_argument(process, "repmgr.conf", environment,
-			    path);
-		config = repmgr_config_load(path, errmsg);
-	} else {
-		const char *name = patroni_argument(process);
-
+	path[0] = '\0';
+	if (name[0] != '\0')
+		resolve_argument(process, name, environment, path);
+	else if (is_repmgr &&
+	    !manager_search_config("", MANAGER_REPMGR, data_dir, path))
+		resolve_argument(process, "repmgr.conf", environment, path);
+	if (is_repmgr)
+		return repmgr_config_load(path, errmsg);
+	if (access(path, F_OK) != 0 &&
+	    json_object_get(environment, "PATRONI_CONFIGURATION") != NULL)
 		path[0] = '\0';
-		if (name[0] != '\0')
-			resolve_argument(process, name, environment, path);
-		if (access(path, F_OK) != 0 &&
-		    json_object_get(environment, "PATRONI_CONFIGURATION") !=
-			NULL)
-			path[0] = '\0';
-		config = patroni_config_load(path, environment, errmsg);
-	}
-	json_decref(environment);
-	return config;
+	return patroni_config_load(path, environment, errmsg);
 }
 
 /* ---- which data directory a process manages ---- */

@@ -364,10 +364,10 @@ void
 manager_account_report(const struct manager *manager, const struct conf *conf,
     const struct settings *settings, struct findings *findings)
 {
-	json_t *description = manager_describe(conf->data_dir, manager);
-	json_t *entries = manager_account(&(struct manager_account_input){
+	json_auto_t *description = manager_describe(conf->data_dir, manager);
+	json_auto_t *entries = manager_account(&(struct manager_account_input){
 	    manager->is.kind, description, conf, settings });
-	json_t *entry, *lines, *line;
+	json_t *entry, *line;
 	size_t i, j;
 
 	if (json_text(description, "source")[0] != '\0')
@@ -380,14 +380,11 @@ manager_account_report(const struct manager *manager, const struct conf *conf,
 					 fate_names[FATE_NOT_KEPT]) == 0;
 		struct finding finding = { .level = is_lost ? "warn" : "note",
 			.is_not_kept = is_lost };
+		json_auto_t *lines = manager_account_lines(entry);
 
-		lines = manager_account_lines(entry);
 		json_array_foreach(lines, j, line) {
 			finding.text = json_string_value(line);
 			finding_put(findings, finding);
 		}
-		json_decref(lines);
 	}
-	json_decref(entries);
-	json_decref(description);
 }

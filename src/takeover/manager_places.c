@@ -4,7 +4,6 @@
  *
  * Only a configuration that names this node's data directory is accepted.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -94,14 +93,12 @@ static bool
 is_fragment(const struct config_search *search, const char *path)
 {
 	char errmsg[ERRMSG_MAX];
-	json_t *config = patroni_config_load(path, NULL, errmsg);
-	bool fragment = json_object_size(config) > 0 &&
+	json_auto_t *config = patroni_config_load(path, NULL, errmsg);
+
+	return json_object_size(config) > 0 &&
 	    manager_config_data_dir(search->kind, config)[0] == '\0' &&
 	    strstr(path, "/dcs.yml") == NULL &&
 	    strstr(path, "/patronictl.") == NULL;
-
-	json_decref(config);
-	return fragment;
 }
 
 static bool

@@ -20,10 +20,9 @@
 json_t *
 patroni_dynamic(const char *data_dir)
 {
+	FILE *file = fopen(PATH_JOIN(data_dir, PATRONI_DYNAMIC), "re");
 	json_t *dynamic;
-	FILE *file;
 
-	file = fopen(PATH_JOIN(data_dir, PATRONI_DYNAMIC), "re");
 	if (file == NULL)
 		return NULL;
 	dynamic = json_loadf(file, 0, NULL);
@@ -159,12 +158,7 @@ patroni_listen_address(const char *listen, char address[ADDRESS_MAX_LEN + 1])
 bool
 patroni_keeps_logical_slot(const json_t *dynamic, const char *name)
 {
-	const char *key;
-	json_t *slot;
+	const json_t *slot = json_object_get(patroni_permanent_slots(dynamic), name);
 
-	json_object_foreach(patroni_permanent_slots(dynamic), key, slot)
-		if (json_object_get(slot, "plugin") != NULL &&
-		    strcmp(key, name) == 0)
-			return true;
-	return false;
+	return json_object_get(slot, "plugin") != NULL;
 }

@@ -8,10 +8,10 @@
 #include <ctype.h>
 #include <fnmatch.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/json_text.h"
@@ -48,31 +48,25 @@ add_text(json_t *config, const char *name, const char *bytes, size_t len,
     char *errmsg)
 {
 	char cause[ERRMSG_MAX];
-	json_t *document = yaml_to_json(bytes, len, cause);
-	int result = 0;
+	json_auto_t *document = yaml_to_json(bytes, len, cause);
 
 	if (document == NULL)
 		return fail(errmsg, "could not parse \"%s\": %s", name, cause);
-	if (json_is_object(document) || json_is_null(document))
-		overlay(config, document);
-	else
-		result = fail(errmsg, "\"%s\" is not a YAML mapping", name);
-	json_decref(document);
-	return result;
+	if (!json_is_object(document) && !json_is_null(document))
+		return fail(errmsg, "\"%s\" is not a YAML mapping", name);
+	overlay(config, document);
+	return 0;
 }
 
 static int
 add_file(json_t *config, const char *path, char *errmsg)
 {
-	char *bytes;
+	SCOPED_FREE char *bytes = NULL;
 	size_t size;
-	int result;
 
 	if (file_load_bytes(path, &bytes, &size, errmsg) != 0)
 		return -1;
-	result = add_text(config, path, bytes, size, errmsg);
-	free(bytes);
-	return result;
+	return add_text(config, path, bytes, size, errmsg);
 }
 
 static int

@@ -61,14 +61,6 @@ advance(struct yaml_reader *reader)
 
 /* ---- scalars ---- */
 
-static bool
-is_among(const char *text, const char *const words[])
-{
-	while (*words != NULL && strcmp(text, *words) != 0)
-		words++;
-	return *words != NULL;
-}
-
 /* Returns NULL if the text is not a number. */
 static json_t *
 parse_number(const char *text)
@@ -102,11 +94,10 @@ read_scalar(struct yaml_reader *reader)
 {
 	/* PyYAML departs from YAML 1.1 in that "y" and "n" are strings. */
 	static const char *const yes[] = { "yes", "Yes", "YES", "true", "True",
-		"TRUE", "on", "On", "ON", NULL };
+		"TRUE", "on", "On", "ON" };
 	static const char *const no[] = { "no", "No", "NO", "false", "False",
-		"FALSE", "off", "Off", "OFF", NULL };
-	static const char *const null[] = { "", "~", "null", "Null", "NULL",
-		NULL };
+		"FALSE", "off", "Off", "OFF" };
+	static const char *const null[] = { "", "~", "null", "Null", "NULL" };
 	const yaml_event_t *event = &reader->event;
 	const char *text = (const char *)event->data.scalar.value;
 	const char *tag = (const char *)event->data.scalar.tag;
@@ -119,10 +110,12 @@ read_scalar(struct yaml_reader *reader)
 	if (tag != NULL ? strcmp(tag, YAML_STR_TAG) == 0 :
 			  !event->data.scalar.plain_implicit)
 		return json_string(text);
-	if (is_among(text, null))
+	if (text_is_among(text, null, COUNT_OF(null)))
 		return json_null();
-	if (is_among(text, yes) || is_among(text, no))
-		return json_boolean(is_among(text, yes));
+	if (text_is_among(text, yes, COUNT_OF(yes)))
+		return json_true();
+	if (text_is_among(text, no, COUNT_OF(no)))
+		return json_false();
 	number = parse_number(text);
 	return number != NULL ? number : json_string(text);
 }
@@ -208,7 +201,8 @@ read_pair(struct yaml_reader *reader, unsigned depth, json_t *own,
     json_t *merged)
 {
 	const yaml_event_t *event = &reader->event;
-	json_t *key = read_value(reader, depth + 1), *value = NULL;
+	json_auto_t *key = read_value(reader, depth + 1);
+	json_auto_t *value = NULL;
 	bool merges = false, good = false;
 
 	if (key != NULL && event->type == YAML_SCALAR_EVENT) {
@@ -233,8 +227,6 @@ read_pair(struct yaml_reader *reader, unsigned depth, json_t *own,
 		(void)refuse(reader,
 		    "the YAML merge key \"<<\" requires a mapping or a list of "
 		    "mappings");
-	json_decref(key);
-	json_decref(value);
 	return good;
 }
 

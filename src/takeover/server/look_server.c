@@ -4,7 +4,6 @@
  * A server that refuses connections can still be adopted.  A warning then says
  * that these checks were skipped.
  */
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -170,15 +169,10 @@ unlimited_slots(struct findings *look, const char *const column[4])
 
 /* ---- standbys that were set up manually ---- */
 
-struct standbys {
-	int count, synchronous;
-	char names[256];
-};
-
 static void
-read_standbys(PGconn *conn, struct standbys *standbys)
+look_at_standbys(PGconn *conn, unsigned members, struct findings *look)
 {
-	char errmsg[ERRMSG_MAX];
+	char errmsg[ERRMSG_MAX], names[256] = "";
 	PGresult *result = sql_query(conn,
 	    "SELECT application_name, "
 	    "coalesce(pg_catalog.host(client_addr), 'this host'), sync_state "
@@ -189,40 +183,30 @@ read_standbys(PGconn *conn, struct standbys *standbys)
 	    "pg_catalog.pg_replication_slots WHERE slot_type = 'logical' "
 	    "AND active_pid IS NOT NULL) ORDER BY 1, 2",
 	    NULL, errmsg);
-	int i;
+	const int count = PQntuples(result);
+	int synchronous = 0;
 
-	memset(standbys, 0, sizeof(*standbys));
-	standbys->count = PQntuples(result);
-	for (i = 0; i < standbys->count; i++) {
-		standbys->synchronous += PQgetvalue(result, i, 2)[0] == 't';
-		text_append(standbys->names, sizeof(standbys->names),
-		    "%s%s (%s)", i == 0 ? "" : ", ", PQgetvalue(result, i, 0),
-		    PQgetvalue(result, i, 1));
+	for (int i = 0; i < count; i++) {
+		synchronous += PQgetvalue(result, i, 2)[0] == 't';
+		text_join(names, sizeof(names), ", ", "%s (%s)",
+		    PQgetvalue(result, i, 0), PQgetvalue(result, i, 1));
 	}
 	PQclear(result);
-}
-
-static void
-look_at_standbys(PGconn *conn, unsigned members, struct findings *look)
-{
-	struct standbys standbys;
-
-	read_standbys(conn, &standbys);
-	if ((unsigned)standbys.count <= members)
+	if ((unsigned)count <= members)
 		return;
 	finding_warn(look,
 	    "Add each standby to the cluster with \"failoverctl clone-standby "
 	    "HOST --adopt DIR\"; no data is copied.",
 	    "%d standby%s set up manually: %s; %s will keep streaming, but "
 	    "will never be promoted",
-	    standbys.count, standbys.count == 1 ? " was" : "s were",
-	    standbys.names, standbys.count == 1 ? "it" : "they");
-	if (standbys.synchronous > 0)
+	    count, count == 1 ? " was" : "s were",
+	    names, count == 1 ? "it" : "they");
+	if (synchronous > 0)
 		finding_warn(look, NULL,
 		    "commits currently wait for %d of these standbys; once "
 		    "failoverd manages synchronous_standby_names, commits will "
 		    "not wait for any standby until a standby becomes a member",
-		    standbys.synchronous);
+		    synchronous);
 }
 
 /* ---- running all checks ---- */
@@ -306,11 +290,11 @@ look_at_server(const struct postgres *pg, const struct look_for *what,
 			    "could not check the activity on the running "
 			    "server: %s",
 			    errmsg);
-		else
-			ask_server(pg, conn, look);
 	}
-	if (conn != NULL)
+	if (conn != NULL) {
+		ask_server(pg, conn, look);
 		look_at_standbys(conn, what->members, look);
+	}
 	look_at_managers(pg, conn, what, look);
 	PQfinish(conn);
 }

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "host/package_unit.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "takeover/look.h"
 
@@ -40,14 +41,10 @@ names_directory(const char *text, const char *data_dir)
 static bool
 file_names(const char *path, const char *data_dir)
 {
-	char *text, errmsg[ERRMSG_MAX];
-	bool found;
+	SCOPED_FREE char *text = NULL;
 
-	if (file_load(path, &text, errmsg) != 0)
-		return false;
-	found = names_directory(text, data_dir);
-	free(text);
-	return found;
+	return file_load(path, &text, NULL) == 0 &&
+	    names_directory(text, data_dir);
 }
 
 /* Finds a file that matches the pattern and mentions data_dir. */
