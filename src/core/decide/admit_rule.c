@@ -287,8 +287,7 @@ decide_first_clone(const struct facts *f, struct decision *d,
 		struct job job;
 
 		if (member->admitted_us == 0 || member->phase >= MEMBER_READY ||
-		    liveness_of(f->state, f->in->view, member->id,
-			f->in->now) != LIVENESS_FRESH ||
+		    !decide_is_fresh(f, member->id) ||
 		    !decide_reclone_is_due(f, member))
 			continue;
 		/* As with a token, nothing is done over SSH. */

@@ -32,8 +32,7 @@ answers(const struct state *state, const struct view *view,
     const struct member *member, monotime_t now)
 {
 	return member->has_data && member->phase == MEMBER_READY &&
-	    liveness_of(state, view, member->id, now) <= LIVENESS_LATE &&
-	    view_of(view, member->id) != NULL;
+	    liveness_is_reporting(state, view, member->id, now);
 }
 
 bool

@@ -292,7 +292,7 @@ decide_awaits_collations(const struct facts *f, const struct candidate *best,
 	    monotime_is_never(hearing->running_since) ||
 	    monotime_diff_ms(f->in->now, hearing->running_since) >=
 		SCAN_WAIT_MS ||
-	    !liveness_is_reporting(f->state, f->in->view, id, f->in->now) ||
+	    !decide_is_reporting(f, id) ||
 	    RULE_OFF("collation-awaited"))
 		return false;
 	trace_add(trace,

@@ -34,11 +34,8 @@ archive_report_of(const struct facts *f, const struct member *member)
 {
 	const struct hearing *hearing = view_of(f->in->view, member->id);
 
-	return hearing != NULL &&
-		liveness_of(f->state, f->in->view, member->id, f->in->now) ==
-		    LIVENESS_FRESH ?
-	    &hearing->report.more.archive :
-	    NULL;
+	return decide_is_fresh(f, member->id) ? &hearing->report.more.archive :
+						NULL;
 }
 
 /* ---- recording archived files ---- */

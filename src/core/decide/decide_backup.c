@@ -25,13 +25,6 @@ is_over(int64_t now_us, int64_t since_us, int64_t for_us)
 	    (uint64_t)now_us - (uint64_t)since_us >= (uint64_t)for_us;
 }
 
-static bool
-is_reporting(const struct facts *f, uint32_t member_id)
-{
-	return liveness_of(f->state, f->in->view, member_id, f->in->now) ==
-	    LIVENESS_FRESH;
-}
-
 /* ---- choosing the node ---- */
 
 static bool
@@ -44,7 +37,7 @@ is_fit(const struct facts *f, const struct member *member)
 	    member->apply_delay_ms == 0 && member->reclone == 0 &&
 	    !member->lagging && member->id != f->reign->primary_id &&
 	    (f->restart == NULL || f->restart->member_id != member->id) &&
-	    is_reporting(f, member->id) && hearing->report.receiver_streaming &&
+	    decide_is_fresh(f, member->id) && hearing->report.receiver_streaming &&
 	    !damage_is_reported(&hearing->report) &&
 	    hearing->report.timeline == f->reign->timeline &&
 	    hearing->report.replay_paused == REPLAY_GOES_ON;
@@ -285,7 +278,7 @@ start_job(const struct facts *f, struct decision *d, unsigned number,
 	if (backup_job == BACKUP_JOB_NONE)
 		return false;
 	keeper = repository_host(f->state, number);
-	if (keeper != NULL && !is_reporting(f, keeper->id))
+	if (keeper != NULL && !decide_is_fresh(f, keeper->id))
 		return false;
 	run.source_id = choose_source(f, repository, backup_job);
 	if (run.source_id == 0)

@@ -21,11 +21,10 @@ standby_report(const struct facts *f, uint32_t member_id)
 {
 	const struct hearing *hearing = view_of(f->in->view, member_id);
 
-	if (hearing == NULL || member_id == f->reign->primary_id ||
+	if (!decide_is_reporting(f, member_id) ||
+	    member_id == f->reign->primary_id ||
 	    hearing->report.pg_state != PG_RUNNING ||
-	    hearing->report.pg_role != PG_ROLE_STANDBY ||
-	    liveness_of(f->state, f->in->view, member_id, f->in->now) >
-		LIVENESS_LATE)
+	    hearing->report.pg_role != PG_ROLE_STANDBY)
 		return NULL;
 	return &hearing->report;
 }

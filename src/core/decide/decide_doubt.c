@@ -21,8 +21,7 @@ holds_copy(const struct member *member)
 static const struct report *
 present_report(const struct facts *f, const struct member *member)
 {
-	return liveness_is_reporting(f->state, f->in->view, member->id,
-		   f->in->now) ?
+	return decide_is_reporting(f, member->id) ?
 	    &view_of(f->in->view, member->id)->report :
 	    NULL;
 }

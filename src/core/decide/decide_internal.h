@@ -39,6 +39,21 @@ struct facts {
 
 void	decide_gather_facts(const struct decide_input *in, struct facts *f);
 
+/* If either of these holds, view_of() has a report of the member. */
+static inline bool
+decide_is_fresh(const struct facts *f, uint32_t member_id)
+{
+	return liveness_of(f->state, f->in->view, member_id, f->in->now) ==
+	    LIVENESS_FRESH;
+}
+
+static inline bool
+decide_is_reporting(const struct facts *f, uint32_t member_id)
+{
+	return liveness_is_reporting(f->state, f->in->view, member_id,
+	    f->in->now);
+}
+
 /* True when the row has decided. */
 typedef bool decide_row_fn(const struct facts *f, struct decision *d,
     struct trace *trace);

@@ -83,10 +83,9 @@ decide_poolers_left(const struct facts *f, const struct job *job)
 		uint32_t id = f->state->members[i].id;
 		const struct hearing *hearing = view_of(f->in->view, id);
 
-		left += hearing != NULL && hearing->report.has_poolers &&
-		    hearing->report.paused_step != job->step_index &&
-		    liveness_of(f->state, f->in->view, id, f->in->now) <=
-		    LIVENESS_LATE;
+		left += decide_is_reporting(f, id) &&
+		    hearing->report.has_poolers &&
+		    hearing->report.paused_step != job->step_index;
 	}
 	return left;
 }
@@ -119,8 +118,7 @@ target_flaw(const struct facts *f, const struct job *job)
 {
 	const struct hearing *there = view_of(f->in->view, job->member_id);
 
-	if (there == NULL || liveness_of(f->state, f->in->view,
-	    job->member_id, f->in->now) != LIVENESS_FRESH)
+	if (!decide_is_fresh(f, job->member_id))
 		return "its agent is not reporting";
 	if (there->report.leaving)
 		return TARGET_IS_LEAVING;
@@ -437,8 +435,7 @@ may_seal_before_exit(const struct facts *f)
 		const uint32_t id = list->names[i].member_id;
 		const struct hearing *there = view_of(f->in->view, id);
 
-		if (liveness_of(f->state, f->in->view, id, f->in->now) !=
-		    LIVENESS_FRESH || there->report.leaving ||
+		if (!decide_is_fresh(f, id) || there->report.leaving ||
 		    there->report.receive_lsn.value <
 		    f->primary->report.shutdown_lsn.value)
 			continue;
@@ -655,8 +652,8 @@ clone_join(const struct facts *f, struct decision *d, const struct job *job,
 {
 	const struct hearing *hearing = view_of(f->in->view, job->member_id);
 
-	if (liveness_of(f->state, f->in->view, job->member_id, f->in->now) ==
-	    LIVENESS_FRESH && !hearing->report.secrets_missing) {
+	if (decide_is_fresh(f, job->member_id) &&
+	    !hearing->report.secrets_missing) {
 		if (!member->has_data) {
 			trace_add(trace, "clone: the agent of witness %s is "
 			    "reporting", job->name);

@@ -19,8 +19,7 @@ slots_of(const struct facts *f, const struct member *member)
 	    hearing->report.pg_role != PG_ROLE_STANDBY ||
 	    member->phase != MEMBER_READY || member->no_failover ||
 	    member->apply_delay_ms != 0 || member->maintenance_us != 0 ||
-	    !liveness_is_reporting(f->state, f->in->view, member->id,
-		f->in->now))
+	    !decide_is_reporting(f, member->id))
 		return NULL;
 	if (member->id == f->reign->primary_id &&
 	    decide_why_not_promoted(f, member) != NULL)

@@ -45,8 +45,7 @@ is_voter_to_be(const struct facts *f, const struct member *member)
 {
 	return member->phase >= MEMBER_READY && !member->leaving &&
 	    !is_cut_from_primary(f, member->id) &&
-	    liveness_of(f->state, f->in->view, member->id, f->in->now) ==
-	    LIVENESS_FRESH;
+	    decide_is_fresh(f, member->id);
 }
 
 /*
@@ -112,8 +111,7 @@ spare_voter(const struct facts *f)
 		if (!member->voter || member->id == f->reign->primary_id ||
 		    member->id == f->in->self)
 			continue;
-		fresh = liveness_of(state, f->in->view, member->id,
-		    f->in->now) == LIVENESS_FRESH;
+		fresh = decide_is_fresh(f, member->id);
 		if (best == NULL || (best_fresh && !fresh) ||
 		    (best_fresh == fresh && member->id > best->id)) {
 			best = member;
@@ -154,8 +152,8 @@ make_way(const struct facts *f, struct decision *d, struct trace *trace)
 		const struct member *member = &state->members[i];
 
 		if (member->voter && !member->leaving &&
-		    member->id != f->in->self && liveness_of(state,
-		    f->in->view, member->id, f->in->now) == LIVENESS_FRESH &&
+		    member->id != f->in->self &&
+		    decide_is_fresh(f, member->id) &&
 		    (to == NULL || to->id == f->reign->primary_id))
 			to = member;
 	}
@@ -174,9 +172,9 @@ make_way(const struct facts *f, struct decision *d, struct trace *trace)
 static bool
 answers_now(const struct facts *f, uint32_t member_id)
 {
-	return liveness_of(f->state, f->in->view, member_id, f->in->now) ==
-	    LIVENESS_FRESH && (view_of(f->in->view, member_id)->report.
-	    applied_index >= f->state->applied || RULE_OFF("answers-now"));
+	return decide_is_fresh(f, member_id) &&
+	    (view_of(f->in->view, member_id)->report.applied_index >=
+	    f->state->applied || RULE_OFF("answers-now"));
 }
 
 /* Do enough of the voters that would be left answer, to go on without it? */
@@ -689,8 +687,7 @@ decide_reclone(const struct facts *f, struct decision *d,
 		    member->leaving || hearing == NULL ||
 		    member->id == f->reign->primary_id ||
 		    hearing->report.incarnation != member->incarnation ||
-		    liveness_of(state, f->in->view, member->id, f->in->now) !=
-		    LIVENESS_FRESH)
+		    !decide_is_fresh(f, member->id))
 			continue;
 		if (reclone_member(f, d, member, hearing, trace))
 			return true;
@@ -702,8 +699,7 @@ static bool
 could_coordinate(const struct facts *f, const struct member *member)
 {
 	return member->voter && !member->leaving &&
-	    member->id != f->in->self && liveness_of(f->state, f->in->view,
-	    member->id, f->in->now) == LIVENESS_FRESH &&
+	    member->id != f->in->self && decide_is_fresh(f, member->id) &&
 	    view_of(f->in->view, member->id)->report.applied_index + 16 >=
 	    f->state->applied;
 }

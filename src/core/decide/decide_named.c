@@ -19,9 +19,7 @@ is_being_sealed(const struct facts *f)
 	const struct hearing *hearing = view_of(f->in->view, f->named_id);
 	const struct report *report;
 
-	if (hearing == NULL ||
-	    liveness_of(state, f->in->view, f->named_id, f->in->now) >
-		LIVENESS_LATE)
+	if (!decide_is_reporting(f, f->named_id))
 		return RULE_OFF("named-answers");
 	report = &hearing->report;
 	if (report->sealed_epoch == state->seal && report->has_position &&

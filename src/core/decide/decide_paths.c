@@ -20,8 +20,7 @@ is_cut_off_from_wal(const struct facts *f, const struct hearing *standby)
 {
 	return paths_stuck_ms(&f->primary->report, standby->member_id) >=
 	    liveness_detect_ms(f->state, f->in->view) &&
-	    liveness_of(f->state, f->in->view, standby->member_id,
-		f->in->now) == LIVENESS_FRESH &&
+	    decide_is_fresh(f, standby->member_id) &&
 	    monotime_diff_ms(f->in->now, standby->heard_since) >=
 	    f->state->settings.detect_ms;
 }
@@ -64,7 +63,7 @@ decide_paths(const struct facts *f, struct decision *d, struct trace *trace)
 	char names[96];
 
 	if (f->primary == NULL || f->primary->report.more.paths.count < 2 ||
-	    !liveness_is_reporting(f->state, f->in->view, id, f->in->now) ||
+	    !decide_is_reporting(f, id) ||
 	    f->primary->report.lease_epoch != f->reign->epoch ||
 	    !would_others_do_better(f) || RULE_OFF("stuck-is-replaced"))
 		return false;

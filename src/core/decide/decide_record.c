@@ -117,8 +117,7 @@ all_follow(const struct facts *f)
 		    member->leaving || member->id == f->reign->primary_id)
 			continue;
 		hearing = view_of(f->in->view, member->id);
-		if (liveness_of(f->state, f->in->view, member->id,
-		    f->in->now) != LIVENESS_FRESH ||
+		if (!decide_is_fresh(f, member->id) ||
 		    !hearing->report.receiver_streaming ||
 		    hearing->report.timeline != f->reign->timeline)
 			return false;

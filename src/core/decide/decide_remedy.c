@@ -29,8 +29,7 @@ last_order(const struct facts *f, uint32_t member_id,
 static const struct report *
 fresh_report(const struct facts *f, uint32_t member_id)
 {
-	return liveness_of(f->state, f->in->view, member_id, f->in->now) ==
-		LIVENESS_FRESH ?
+	return decide_is_fresh(f, member_id) ?
 	    &view_of(f->in->view, member_id)->report :
 	    NULL;
 }

@@ -152,10 +152,8 @@ decide_others_there(const struct facts *f, uint32_t member_id)
 		uint32_t id = list->names[i].member_id;
 
 		hearing = view_of(f->in->view, id);
-		count += id != member_id && hearing != NULL &&
-		    hearing->report.receiver_streaming &&
-		    liveness_of(f->state, f->in->view, id, f->in->now) ==
-		    LIVENESS_FRESH;
+		count += id != member_id && decide_is_fresh(f, id) &&
+		    hearing->report.receiver_streaming;
 	}
 	return count;
 }
@@ -167,8 +165,8 @@ decide_others_there(const struct facts *f, uint32_t member_id)
 static bool
 is_called_off(const struct facts *f, const struct job *job, uint32_t others)
 {
-	return job->primary == RESTART_STUCK && liveness_of(f->state,
-	    f->in->view, job->member_id, f->in->now) == LIVENESS_FRESH &&
+	return job->primary == RESTART_STUCK &&
+	    decide_is_fresh(f, job->member_id) &&
 	    (!is_stuck(f, job->member_id) || (!job->alone &&
 	    f->state->settings.durability != DURABILITY_ASYNC &&
 	    others < f->state->settings.sync_standbys));
@@ -205,8 +203,7 @@ restart_leave(const struct facts *f, struct decision *d,
 		    job->member_id) ? "%s will be restarted later: too few "
 		    "other standbys acknowledge commits"
 		    : "%s no longer needs a restart", job->name);
-	if (!liveness_is_reporting(f->state, f->in->view, job->member_id,
-	    f->in->now))
+	if (!decide_is_reporting(f, job->member_id))
 		return decide_step_is_late(f, job, s->clone_timeout_ms) &&
 		    give_up(f, d, job, "the agent of %s is not reporting",
 		    state_name(job->member_id, f->state));
@@ -262,8 +259,7 @@ decide_is_back(const struct facts *f, const struct member *member)
 	const struct hearing *hearing = view_of(f->in->view, member->id);
 	const struct report *report;
 
-	if (hearing == NULL || liveness_of(f->state, f->in->view, member->id,
-	    f->in->now) != LIVENESS_FRESH)
+	if (!decide_is_fresh(f, member->id))
 		return false;
 	report = &hearing->report;
 	if (member->id == f->reign->primary_id)
@@ -446,8 +442,7 @@ find_stuck(const struct facts *f)
 		if (member->has_data && member->phase == MEMBER_READY &&
 		    !member->leaving && member->maintenance_us == 0 &&
 		    member->id != f->reign->primary_id &&
-		    is_stuck(f, member->id) && liveness_of(f->state,
-		    f->in->view, member->id, f->in->now) == LIVENESS_FRESH)
+		    is_stuck(f, member->id) && decide_is_fresh(f, member->id))
 			return member;
 	}
 	return NULL;

@@ -168,8 +168,7 @@ stop(const struct facts *f, struct decision *d, struct trace *trace)
 		    give_up(f, d,
 			"the primary's last WAL did not reach the archive");
 	/* A new coordinator may not have heard that node yet. */
-	if (!liveness_is_reporting(f->state, f->in->view, restore->member_id,
-		f->in->now) &&
+	if (!decide_is_reporting(f, restore->member_id) &&
 	    !RULE_OFF("restore-node-heard"))
 		return (view_of(f->in->view, restore->member_id) != NULL ||
 			   decide_step_is_late(f, f->job, STANDBY_WAIT_MS)) &&

@@ -206,8 +206,7 @@ misses_last_round(const struct facts *f, uint32_t member_id)
 	if (f->phase != REIGN_OPEN || RULE_OFF("heard-since"))
 		return false;
 	return liveness_is_gone_with_primary(f->state, f->in->view, member_id,
-	    f->in->now) || (f->silent && liveness_of(f->state, f->in->view,
-	    member_id, f->in->now) != LIVENESS_FRESH);
+	    f->in->now) || (f->silent && !decide_is_fresh(f, member_id));
 }
 
 /* NULL: a member of Q, see decide_collect_sealed(). */
@@ -230,8 +229,7 @@ why_not_counted(const struct facts *f, bool likely,
 		    "streamed since";
 	if (hearing == NULL)
 		return "its agent has not reported to this coordinator";
-	if (liveness_of(f->state, f->in->view, member->id, f->in->now) >
-	    LIVENESS_LATE)
+	if (!decide_is_reporting(f, member->id))
 		return "its agent is not reporting";
 	if (likely && misses_last_round(f, member->id))
 		return member->id == f->reign->primary_id ?
@@ -492,8 +490,7 @@ decide_better_unsealed(const struct facts *f, const struct candidate *best)
 
 		if (view_of(f->in->view, id)->report.sealed_epoch ==
 		    f->state->seal || id == best->member_id ||
-		    liveness_of(f->state, f->in->view, id, f->in->now) !=
-		    LIVENESS_FRESH)
+		    !decide_is_fresh(f, id))
 			continue;
 		fill_candidate(f, true, &q[i], &other);
 		other.local = decide_is_local(f, &other, best->position);
@@ -830,9 +827,7 @@ decide_is_fetching(const struct facts *f)
 	const struct hearing *hearing = view_of(f->in->view,
 	    fetch->target_id);
 
-	return fetch->target_id != 0 && hearing != NULL &&
-	    liveness_of(f->state, f->in->view, fetch->target_id,
-	    f->in->now) <= LIVENESS_LATE &&
+	return decide_is_reporting(f, fetch->target_id) &&
 	    hearing->report.pg_state == PG_RUNNING &&
 	    (hearing->report.order_index < fetch->index ||
 	    hearing->report.order_result == ORDER_RUNNING);

@@ -156,9 +156,8 @@ decide_key(const struct facts *f, struct decision *d, struct trace *trace)
 		const struct hearing *hearing = view_of(f->in->view,
 		    member->id);
 
-		if (member->key_ordered == 0 || hearing == NULL ||
-		    !hearing->report.new_key || liveness_of(state, f->in->view,
-		    member->id, f->in->now) != LIVENESS_FRESH)
+		if (member->key_ordered == 0 ||
+		    !decide_is_fresh(f, member->id) || !hearing->report.new_key)
 			continue;
 		trace_add(trace, "%s uses only its new key -> revoke the old "
 		    "key", member->name);

@@ -94,8 +94,7 @@ find_local_unsealed(const struct facts *f)
 		    member->phase == MEMBER_READY && !member->no_failover &&
 		    member->apply_delay_ms == 0 &&
 		    member->maintenance_us == 0 &&
-		    liveness_of(f->state, f->in->view, member->id,
-			f->in->now) == LIVENESS_FRESH &&
+		    decide_is_fresh(f, member->id) &&
 		    hearing->report.pg_state == PG_RUNNING &&
 		    !has_sealed(f, member))
 			return member;
@@ -204,8 +203,7 @@ is_about_to_seal(const struct facts *f, const struct member *member)
 	const struct hearing *hearing = view_of(f->in->view, member->id);
 
 	return member->id != f->reign->primary_id &&
-	    liveness_is_reporting(f->state, f->in->view, member->id,
-		f->in->now) &&
+	    decide_is_reporting(f, member->id) &&
 	    (hearing->report.pg_state == PG_RUNNING ||
 		hearing->report.pg_state == PG_STOPPING ||
 		hearing->report.pg_state == PG_UNKNOWN ||
@@ -271,8 +269,7 @@ has_returned(const struct facts *f, const struct member *member)
 	const struct hearing *hearing = view_of(f->in->view, member->id);
 
 	return (member->given_up || member->unverified) &&
-	    liveness_of(f->state, f->in->view, member->id, f->in->now) ==
-	    LIVENESS_FRESH &&
+	    decide_is_fresh(f, member->id) &&
 	    hearing->report.incarnation == member->incarnation &&
 	    (!member->has_data || member->id == f->reign->primary_id ||
 		(hearing->report.receiver_streaming &&

@@ -89,8 +89,7 @@ failure_of(const struct facts *f, uint32_t member_id)
 		return "it has not received the primary's last WAL";
 	if (hearing == NULL && RULE_OFF("upgrade-never-heard"))
 		return NULL;
-	if (!liveness_is_reporting(f->state, f->in->view, member_id,
-		f->in->now) &&
+	if (!decide_is_reporting(f, member_id) &&
 	    decide_step_is_late(f, f->job, f->state->settings.detect_ms))
 		return "its agent is not reporting";
 	return NULL;
@@ -395,9 +394,7 @@ decide_upgrade_delays_promotion(const struct facts *f, struct trace *trace)
 		const struct hearing *hearing = view_of(f->in->view,
 		    member->id);
 
-		if (!upgrade_takes_part(member) || hearing == NULL ||
-		    !liveness_is_reporting(state, f->in->view, member->id,
-			f->in->now) ||
+		if (!upgrade_takes_part(member) || !decide_is_reporting(f, member->id) ||
 		    hearing->report.pg_state == PG_HUNG ||
 		    (hearing->report.sealed_epoch == state->seal &&
 			hearing->report.has_position))

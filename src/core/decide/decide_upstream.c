@@ -18,8 +18,8 @@
 static const struct hearing *
 fresh(const struct facts *f, uint32_t member_id)
 {
-	return liveness_of(f->state, f->in->view, member_id, f->in->now) <=
-	    LIVENESS_LATE ? view_of(f->in->view, member_id) : NULL;
+	return decide_is_reporting(f, member_id) ?
+	    view_of(f->in->view, member_id) : NULL;
 }
 
 static bool

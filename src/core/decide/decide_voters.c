@@ -30,13 +30,6 @@ votes(const struct facts *f, const struct member *member)
 }
 
 static bool
-is_fresh(const struct facts *f, const struct member *member)
-{
-	return liveness_of(f->state, f->in->view, member->id, f->in->now) ==
-	    LIVENESS_FRESH;
-}
-
-static bool
 could_vote(const struct facts *f, const struct member *member)
 {
 	const struct hearing *hearing = view_of(f->in->view, member->id);
@@ -66,7 +59,7 @@ suitability(const struct facts *f, const struct member *member)
 		return 0;
 	return (votes(f, member) ? 4U : 0) +
 	    (member->id == f->reign->primary_id ? 2U : 0) +
-	    (is_fresh(f, member) ? 1U : 0);
+	    (decide_is_fresh(f, member->id) ? 1U : 0);
 }
 
 static uint32_t
@@ -175,7 +168,7 @@ is_chosen(const struct placement *p, const struct member *member)
 unsigned
 decide_dispensability(const struct facts *f, const struct member *member)
 {
-	return member->id == f->in->self ? 0 : is_fresh(f, member) ? 1 : 2;
+	return member->id == f->in->self ? 0 : decide_is_fresh(f, member->id) ? 1 : 2;
 }
 
 void

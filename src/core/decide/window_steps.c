@@ -202,8 +202,7 @@ find_unrest(const struct facts *f, const struct member *member)
 bool
 window_is_back(const struct facts *f, const struct member *member)
 {
-	return liveness_of(f->state, f->in->view, member->id, f->in->now) ==
-	    LIVENESS_FRESH &&
+	return decide_is_fresh(f, member->id) &&
 	    !view_of(f->in->view, member->id)->report.leaving &&
 	    (!member->has_data || decide_is_back(f, member));
 }

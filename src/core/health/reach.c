@@ -233,8 +233,7 @@ count_results(const struct state *state, const struct view *view,
 		const struct member *member = &state->members[i];
 
 		hearing = view_of(view, member->id);
-		if (member->id == member_id || hearing == NULL ||
-		    liveness_of(state, view, member->id, now) > LIVENESS_LATE ||
+		if (member->id == member_id || !liveness_is_reporting(state, view, member->id, now) ||
 		    reach_from(&hearing->report, member_id) != reach)
 			continue;
 		if (size > 0)
@@ -411,8 +410,8 @@ hears_primary(const struct state *state, const struct view *view,
 {
 	const struct hearing *hearing = view_of(view, member_id);
 
-	return hearing != NULL && member_id != state_reign(state)->primary_id &&
-	    liveness_of(state, view, member_id, now) <= LIVENESS_LATE &&
+	return liveness_is_reporting(state, view, member_id, now) &&
+	    member_id != state_reign(state)->primary_id &&
 	    hearing->report.pg_role == PG_ROLE_STANDBY &&
 	    hearing->report.pg_state == PG_RUNNING &&
 	    !has_not_tried(state, &hearing->report) &&
@@ -470,8 +469,7 @@ reach_is_shut(const struct state *state, const struct view *view,
 		uint32_t id = state->members[i].id;
 		uint8_t reach;
 
-		if (id == member_id || view_of(view, id) == NULL ||
-		    liveness_of(state, view, id, now) > LIVENESS_LATE)
+		if (id == member_id || !liveness_is_reporting(state, view, id, now))
 			continue;
 		reach = reach_from(&view_of(view, id)->report, member_id);
 		if (reach == REACH_NOT)
@@ -598,8 +596,7 @@ reach_is_in_doubt(const struct state *state, const struct view *view,
 		uint32_t id = state->members[i].id;
 
 		hearing = view_of(view, id);
-		if (hearing == NULL || id == primary_id ||
-		    liveness_of(state, view, id, now) > LIVENESS_LATE)
+		if (id == primary_id || !liveness_is_reporting(state, view, id, now))
 			continue;
 		if (hearing->report.primary_port == PORT_ANSWERS)
 			return false;
@@ -624,8 +621,7 @@ reach_is_seen_instead(const struct state *state, const struct view *view,
 		uint32_t id = state->members[i].id;
 
 		hearing = view_of(view, id);
-		if (id != lost_id && id != member_id && hearing != NULL &&
-		    liveness_of(state, view, id, now) <= LIVENESS_LATE &&
+		if (id != lost_id && id != member_id && liveness_is_reporting(state, view, id, now) &&
 		    (reach_from(&hearing->report, lost_id) == REACH_NOT ||
 			has_lost_stream(state, view, id, now)) &&
 		    reach_from(&hearing->report, member_id) == REACH_ANSWERS)
