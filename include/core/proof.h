@@ -15,7 +15,6 @@
 #include "core/state.h"
 
 enum proof_debtor {
-	OWED_BY_NOBODY,
 	OWED_BY_MEMBER, /* also a witness */
 	OWED_BY_SERVER, /* the running primary and each running standby */
 	OWED_BY_PRIMARY,

@@ -200,6 +200,8 @@ void	state_encode(const struct state *state, struct buf *buf);
 int	state_decode_at(struct state *state, uint32_t known,
 	    struct reader *reader, char *errmsg);
 
+/* Returns true if the id is one of the first "count" in the list. */
+bool	id_is_among(uint32_t id, const uint32_t *ids, uint32_t count);
 const struct member *state_member(const struct state *state, uint32_t id);
 const struct member *state_member_named(const struct state *state,
 	    const char *name);
@@ -228,6 +230,8 @@ bool	state_was_removed(const struct state *state, const char *name);
 bool	state_may_start_job(const struct state *state, const struct job *job);
 /* The newest reign, or NULL before bootstrap. */
 const struct reign *state_reign(const struct state *state);
+/* The newest reign whose primary has accepted writes, or NULL. */
+const struct reign *state_last_opened(const struct state *state);
 const struct reign *state_reign_of(const struct state *state,
 	    uint64_t epoch);
 /*

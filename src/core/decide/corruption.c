@@ -171,11 +171,9 @@ bool
 corruption_read_must_wait(const struct state *state)
 {
 	bool is_busy = state_phase(state) != REIGN_OPEN ||
-	    state->restore.step == RESTORE_MAKING;
+	    state->restore.step == RESTORE_MAKING ||
+	    state_running_job(state, 0) != NULL;
 
-	for (uint32_t i = 0; i < JOBS_MAX; i++)
-		is_busy |= state->jobs[i].status == JOB_RUNNING &&
-		    state->jobs[i].step != JOB_STEP_AT;
 	for (uint32_t i = 0; i < state->member_count; i++)
 		is_busy |= state->members[i].reclone != 0;
 	for (unsigned i = 0; repository_is_set(state, i); i++)
@@ -256,13 +254,11 @@ collation_differs(const struct state *state, uint32_t member_id,
     const struct report *report)
 {
 	const struct report_integrity *own = &report->more.integrity;
-	uint32_t i = state->reign_count;
+	const struct reign *open = state_last_opened(state);
 
-	while (i > 0 && !state->reigns[i - 1].opened)
-		i--;
-	if (i == 0 || state->reigns[i - 1].primary_id == member_id)
+	if (open == NULL || open->primary_id == member_id)
 		return false;
-	if (report->more.sorting.epoch >= state->reigns[i - 1].epoch)
+	if (report->more.sorting.epoch >= open->epoch)
 		return report->more.sorting.differs;
 	/* Without the primary's word, both are compared with the catalog. */
 	if (primary_sorts_otherwise(state))
@@ -292,8 +288,7 @@ decide_awaits_collations(const struct facts *f, const struct candidate *best,
 	    monotime_is_never(hearing->running_since) ||
 	    monotime_diff_ms(f->in->now, hearing->running_since) >=
 		SCAN_WAIT_MS ||
-	    !decide_is_reporting(f, id) ||
-	    RULE_OFF("collation-awaited"))
+	    !decide_is_reporting(f, id) || RULE_OFF("collation-awaited"))
 		return false;
 	trace_add(trace,
 	    "-> waiting briefly: %s has just started, and checks its "

@@ -37,7 +37,8 @@ is_fit(const struct facts *f, const struct member *member)
 	    member->apply_delay_ms == 0 && member->reclone == 0 &&
 	    !member->lagging && member->id != f->reign->primary_id &&
 	    (f->restart == NULL || f->restart->member_id != member->id) &&
-	    decide_is_fresh(f, member->id) && hearing->report.receiver_streaming &&
+	    decide_is_fresh(f, member->id) &&
+	    hearing->report.receiver_streaming &&
 	    !damage_is_reported(&hearing->report) &&
 	    hearing->report.timeline == f->reign->timeline &&
 	    hearing->report.replay_paused == REPLAY_GOES_ON;

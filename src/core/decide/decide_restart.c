@@ -34,17 +34,6 @@ is_stuck(const struct facts *f, uint32_t member_id)
 
 /* ---- who is next ---- */
 
-static bool
-is_left(const struct job *job, uint32_t member_id)
-{
-	uint8_t i;
-
-	for (i = 0; i < job->left_count; i++)
-		if (job->left[i] == member_id)
-			return true;
-	return false;
-}
-
 static const struct member *
 next_standby(const struct facts *f, const struct job *job, uint32_t done)
 {
@@ -83,7 +72,8 @@ next_node(const struct facts *f, struct decision *d, const struct job *job,
     uint32_t done)
 {
 	uint32_t primary = f->reign->primary_id;
-	bool primary_left = is_left(job, primary) && primary != done;
+	bool primary_left = id_is_among(primary, job->left, job->left_count) &&
+	    primary != done;
 	const struct member *standby = next_standby(f, job, done);
 
 	/* One that was named is restarted all the same. */

@@ -358,11 +358,9 @@ lag_allowed(const struct facts *f, bool likely, struct position best,
 	const struct state *state = f->state;
 	struct position known = { 0, { 0 } };
 	uint32_t i, heard, voters = raft_voters(f->in->config);
-	uint64_t behind, last_open = 0;
+	const struct reign *open = state_last_opened(state);
+	uint64_t behind, last_open = open != NULL ? open->epoch : 0;
 
-	for (i = 0; i < state->reign_count; i++)
-		if (state->reigns[i].opened)
-			last_open = state->reigns[i].epoch;
 	for (i = 0; i < MEMBERS_MAX; i++)
 		if (position_compare(
 		    f->in->view->hearings[i].report.primary_heard, known) > 0)
@@ -502,8 +500,8 @@ decide_better_unsealed(const struct facts *f, const struct candidate *best)
 	return 0;
 }
 
-/* Ranks Q; returns how many, best first, and narrates. */
-static uint32_t
+/* Ranks Q, best first, and narrates. */
+static void
 rank_candidates(const struct facts *f, bool likely,
     const struct sealed_node *q, uint32_t count, struct candidate *ranked,
     struct trace *trace)
@@ -538,7 +536,6 @@ rank_candidates(const struct facts *f, bool likely,
 			    rule, (int)strcspn(candidate_rule(rule), ":"),
 			    candidate_rule(rule));
 	}
-	return count;
 }
 
 /* A standby that runs sends what it has. */
@@ -837,13 +834,9 @@ bool
 decide_has_last_open_primary(const struct facts *f,
     const struct sealed_node *q, uint32_t count)
 {
-	const struct state *state = f->state;
-	const struct reign *open = NULL;
+	const struct reign *open = state_last_opened(f->state);
 	uint32_t i;
 
-	for (i = 0; i < state->reign_count; i++)
-		if (state->reigns[i].opened)
-			open = &state->reigns[i];
 	for (i = 0; i < count; i++)
 		if (open != NULL && q[i].was_primary &&
 		    q[i].member_id == open->primary_id &&

@@ -394,7 +394,8 @@ decide_upgrade_delays_promotion(const struct facts *f, struct trace *trace)
 		const struct hearing *hearing = view_of(f->in->view,
 		    member->id);
 
-		if (!upgrade_takes_part(member) || !decide_is_reporting(f, member->id) ||
+		if (!upgrade_takes_part(member) ||
+		    !decide_is_reporting(f, member->id) ||
 		    hearing->report.pg_state == PG_HUNG ||
 		    (hearing->report.sealed_epoch == state->seal &&
 			hearing->report.has_position))

@@ -168,7 +168,9 @@ is_chosen(const struct placement *p, const struct member *member)
 unsigned
 decide_dispensability(const struct facts *f, const struct member *member)
 {
-	return member->id == f->in->self ? 0 : decide_is_fresh(f, member->id) ? 1 : 2;
+	return member->id == f->in->self   ? 0 :
+	    decide_is_fresh(f, member->id) ? 1 :
+					     2;
 }
 
 void

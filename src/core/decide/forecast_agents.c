@@ -17,10 +17,7 @@
 bool
 forecast_is_lost(const struct forecast_fault *fault, uint32_t member_id)
 {
-	for (uint32_t i = 0; i < fault->lost_count; i++)
-		if (fault->lost[i] == member_id)
-			return true;
-	return false;
+	return id_is_among(member_id, fault->lost, fault->lost_count);
 }
 
 void

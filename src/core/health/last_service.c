@@ -67,10 +67,8 @@ void
 service_evidence_add(struct service_evidence *evidence, uint32_t member_id,
     const struct service_memory *memory)
 {
-	for (uint32_t i = 0; i < evidence->count; i++)
-		if (evidence->member_ids[i] == member_id)
-			return;
-	if (evidence->count == MEMBERS_MAX)
+	if (id_is_among(member_id, evidence->member_ids, evidence->count) ||
+	    evidence->count == MEMBERS_MAX)
 		return;
 	evidence->member_ids[evidence->count] = member_id;
 	evidence->memories[evidence->count++] = *memory;

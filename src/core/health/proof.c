@@ -74,8 +74,7 @@ proof_is_owed(enum proof_id id, const struct state *state,
 	const struct reign *reign = state_reign(state);
 	const enum proof_debtor debtor = proof_rows[id].debtor;
 
-	if (member == NULL || reign == NULL || member->phase != MEMBER_READY ||
-	    debtor == OWED_BY_NOBODY)
+	if (member == NULL || reign == NULL || member->phase != MEMBER_READY)
 		return false;
 	if (debtor == OWED_BY_MEMBER)
 		return true;

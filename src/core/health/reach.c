@@ -233,7 +233,8 @@ count_results(const struct state *state, const struct view *view,
 		const struct member *member = &state->members[i];
 
 		hearing = view_of(view, member->id);
-		if (member->id == member_id || !liveness_is_reporting(state, view, member->id, now) ||
+		if (member->id == member_id ||
+		    !liveness_is_reporting(state, view, member->id, now) ||
 		    reach_from(&hearing->report, member_id) != reach)
 			continue;
 		if (size > 0)
@@ -469,7 +470,8 @@ reach_is_shut(const struct state *state, const struct view *view,
 		uint32_t id = state->members[i].id;
 		uint8_t reach;
 
-		if (id == member_id || !liveness_is_reporting(state, view, id, now))
+		if (id == member_id ||
+		    !liveness_is_reporting(state, view, id, now))
 			continue;
 		reach = reach_from(&view_of(view, id)->report, member_id);
 		if (reach == REACH_NOT)
@@ -596,7 +598,8 @@ reach_is_in_doubt(const struct state *state, const struct view *view,
 		uint32_t id = state->members[i].id;
 
 		hearing = view_of(view, id);
-		if (id == primary_id || !liveness_is_reporting(state, view, id, now))
+		if (id == primary_id ||
+		    !liveness_is_reporting(state, view, id, now))
 			continue;
 		if (hearing->report.primary_port == PORT_ANSWERS)
 			return false;
@@ -621,7 +624,8 @@ reach_is_seen_instead(const struct state *state, const struct view *view,
 		uint32_t id = state->members[i].id;
 
 		hearing = view_of(view, id);
-		if (id != lost_id && id != member_id && liveness_is_reporting(state, view, id, now) &&
+		if (id != lost_id && id != member_id &&
+		    liveness_is_reporting(state, view, id, now) &&
 		    (reach_from(&hearing->report, lost_id) == REACH_NOT ||
 			has_lost_stream(state, view, id, now)) &&
 		    reach_from(&hearing->report, member_id) == REACH_ANSWERS)

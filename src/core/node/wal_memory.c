@@ -65,26 +65,20 @@ static lsn_t
 flushed_by(const struct report *primary, uint32_t member_id,
     uint32_t incarnation)
 {
-	uint32_t i;
+	const struct walsender *sender = report_stream_to(primary, member_id,
+	    incarnation);
 
-	for (i = 0; i < primary->walsender_count; i++) {
-		const struct walsender *sender = &primary->walsenders[i];
-
-		if (sender->member_id != member_id ||
-		    sender->incarnation != incarnation || !sender->streaming)
-			continue;
-		/*
-		 * The primary's LSN was read before the standbys' LSNs, so it
-		 * may be lower than theirs.
-		 */
-		if (sender->flush.value > primary->flush_lsn.value)
-			return if_record_end(primary->flush_lsn);
-		return lsn_max(if_record_end(sender->flush),
-		    sender->replay.value <= sender->flush.value ?
-			sender->replay :
-			(lsn_t){ 0 });
-	}
-	return (lsn_t){ 0 };
+	if (sender == NULL)
+		return (lsn_t){ 0 };
+	/*
+	 * The primary's LSN was read before the standbys' LSNs, so it may be
+	 * lower than theirs.
+	 */
+	if (sender->flush.value > primary->flush_lsn.value)
+		return if_record_end(primary->flush_lsn);
+	return lsn_max(if_record_end(sender->flush),
+	    sender->replay.value <= sender->flush.value ? sender->replay :
+							  (lsn_t){ 0 });
 }
 
 /* Returns the greatest LSN that k of the synchronous standbys have flushed. */
@@ -206,18 +200,14 @@ unless_given_up(const struct state *state, struct position position)
 struct position
 wal_memory_required(const struct wal_memory *memory, const struct state *state)
 {
-	uint32_t i = state->reign_count;
+	const struct reign *open = state_last_opened(state);
 
-	while (i > 0 && !state->reigns[i - 1].opened)
-		i--;
 	/*
 	 * Only a position in the last open epoch counts; WAL missing from
 	 * earlier epochs is already lost.
 	 */
-	if (i == 0 ||
-	    state->reigns[i - 1].epoch != memory->cluster.position.epoch ||
-	    memory->cluster.position.lsn.value <=
-		state->reigns[i - 1].begin_lsn.value)
+	if (open == NULL || open->epoch != memory->cluster.position.epoch ||
+	    memory->cluster.position.lsn.value <= open->begin_lsn.value)
 		return nowhere;
 	return unless_given_up(state, memory->cluster.position);
 }

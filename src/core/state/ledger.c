@@ -45,26 +45,13 @@ is_last_led(const struct state *state, uint32_t number)
 }
 
 static bool
-is_last_opened(const struct state *state, uint32_t number)
-{
-	uint32_t i;
-
-	if (!state->reigns[number].opened)
-		return false;
-	for (i = number + 1; i < state->reign_count; i++)
-		if (state->reigns[i].opened)
-			return false;
-	return true;
-}
-
-static bool
 is_needed(const struct state *state, uint32_t number)
 {
 	const struct reign *newest = state_reign(state);
 	const struct reign *reign = &state->reigns[number];
 
 	return reign == newest || reign->epoch == newest->parent ||
-	    is_last_opened(state, number) ||
+	    reign == state_last_opened(state) ||
 	    (cover_names(state, reign->epoch) &&
 	    !RULE_OFF("ledger-of-covers")) || is_last_led(state, number);
 }

@@ -186,16 +186,12 @@ static bool
 is_slot_lost(const struct state *state, const struct report *primary,
     const struct member *member, int64_t time_us)
 {
-	uint32_t i;
-
 	/* While it was away nobody kept any. */
 	if (member->slot == SLOT_REMADE && time_us - member->away_us >=
 	    state->settings.clone_timeout_ms * 1000)
 		return true;
-	for (i = 0; i < primary->lost_slot_count; i++)
-		if (primary->lost_slots[i] == member->id)
-			return true;
-	return false;
+	return id_is_among(member->id, primary->lost_slots,
+	    primary->lost_slot_count);
 }
 
 /*

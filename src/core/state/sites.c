@@ -107,16 +107,13 @@ sites_list(const struct state *state, const char *names[MEMBERS_MAX])
 const char *
 sites_of_primary(const struct state *state)
 {
-	const struct member *primary = NULL;
-	uint32_t i = state->reign_count;
+	const struct reign *open = state_last_opened(state);
+	const struct member *primary;
 
-	if (!sites_in_effect(state))
+	if (open == NULL || !sites_in_effect(state))
 		return "";
-	while (i > 0 && !state->reigns[i - 1].opened)
-		i--;
 	/* The name stays when a member gets a new id. */
-	if (i > 0)
-		primary = state_member_named(state, state->reigns[i - 1].name);
+	primary = state_member_named(state, open->name);
 	return primary != NULL ? primary->site : "";
 }
 

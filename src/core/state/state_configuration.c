@@ -23,17 +23,6 @@ configuration_id_equals(const struct configuration_id *a,
 }
 
 static bool
-is_holder(const struct configuration_change *change, uint32_t member_id)
-{
-	uint32_t i;
-
-	for (i = 0; i < change->holder_count; i++)
-		if (change->holders[i] == member_id)
-			return true;
-	return false;
-}
-
-static bool
 is_stored_by_majority(const struct state *state,
     const struct configuration_change *change)
 {
@@ -43,7 +32,8 @@ is_stored_by_majority(const struct state *state,
 		if (!state->members[i].voter)
 			continue;
 		voters++;
-		holders += is_holder(change, state->members[i].id);
+		holders += id_is_among(state->members[i].id, change->holders,
+		    change->holder_count);
 	}
 	return holders > voters / 2 || RULE_OFF("configuration-stored");
 }

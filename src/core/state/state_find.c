@@ -6,6 +6,15 @@
 
 #include <string.h>
 
+bool
+id_is_among(uint32_t id, const uint32_t *ids, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (ids[i] == id)
+			return true;
+	return false;
+}
+
 const struct member *
 state_member(const struct state *state, uint32_t id)
 {
@@ -67,6 +76,15 @@ state_reign(const struct state *state)
 {
 	return state->reign_count > 0 ?
 	    &state->reigns[state->reign_count - 1] : NULL;
+}
+
+const struct reign *
+state_last_opened(const struct state *state)
+{
+	for (uint32_t i = state->reign_count; i > 0; i--)
+		if (state->reigns[i - 1].opened)
+			return &state->reigns[i - 1];
+	return NULL;
 }
 
 const struct reign *

@@ -14,10 +14,9 @@
 static bool
 holds(const struct replacement *replacement, uint32_t member_id)
 {
-	for (uint32_t i = 0; i < replacement->also_held_count; i++)
-		if (replacement->also_held[i] == member_id)
-			return true;
-	return member_id == replacement->holder_id;
+	return member_id == replacement->holder_id ||
+	    id_is_among(member_id, replacement->also_held,
+		replacement->also_held_count);
 }
 
 /*

@@ -153,15 +153,6 @@ remove_newcomers(struct state *state)
 	}
 }
 
-static bool
-is_lost(const struct command *command, uint32_t member_id)
-{
-	for (uint32_t i = 0; i < command->u.generation.lost_count; i++)
-		if (command->u.generation.lost[i] == member_id)
-			return true;
-	return false;
-}
-
 void
 state_keep_members(struct state *state, const struct command *command)
 {
@@ -180,7 +171,9 @@ state_keep_members(struct state *state, const struct command *command)
 		    !RULE_OFF("earliest-last-heard"))
 			last_heard_us = state->forced.last_heard_us;
 		member->given_up = member->id != survivor_id &&
-		    (member->given_up || is_lost(command, member->id));
+		    (member->given_up ||
+			id_is_among(member->id, command->u.generation.lost,
+			    command->u.generation.lost_count));
 		member->discards_commits = false;
 		member->voter = member->id == survivor_id;
 		/* An agent may need a second identity within one run. */

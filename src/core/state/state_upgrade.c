@@ -44,25 +44,19 @@ state_can_roll_back_to(const struct state *state, const struct member *member)
 const struct member *
 state_last_primary(const struct state *state)
 {
-	for (uint32_t i = state->reign_count; i > 0; i--)
-		if (state->reigns[i - 1].opened)
-			return state_member(state,
-			    state->reigns[i - 1].primary_id);
-	return NULL;
+	const struct reign *open = state_last_opened(state);
+
+	return open != NULL ? state_member(state, open->primary_id) : NULL;
 }
 
 bool
 state_is_rolling_back(const struct state *state)
 {
-	for (uint32_t i = state->reign_count; i > 0; i--) {
-		const struct reign *reign = &state->reigns[i - 1];
+	const struct reign *open = state_last_opened(state);
 
-		if (reign->opened)
-			return reign->epoch == state->upgrade.epoch &&
-			    reign->record.cause == CAUSE_ROLLBACK &&
-			    !RULE_OFF("rollback-drops-slots");
-	}
-	return false;
+	return open != NULL && open->epoch == state->upgrade.epoch &&
+	    open->record.cause == CAUSE_ROLLBACK &&
+	    !RULE_OFF("rollback-drops-slots");
 }
 
 /* Replacing the database orders the copies without setting reclone_us. */
