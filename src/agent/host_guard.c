@@ -10,7 +10,6 @@
 
 #include "execute/guard_link.h"
 #include "lib/allocate.h"
-#include "lib/fail.h"
 
 #define ENDED_AGAIN_MS 100
 

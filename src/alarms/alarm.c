@@ -4,8 +4,6 @@
  */
 #include "alarm_internal.h"
 
-#include <stdlib.h>
-
 #include "checks/check_round.h"
 #include "consensus/coordinator.h"
 #include "execute/hooks.h"

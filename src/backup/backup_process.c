@@ -86,9 +86,9 @@ backup_process_start(struct backups *backups,
 	SCOPED_FREE char *line = json_line(backup_request_json(request));
 
 	fail(errmsg, "out of memory");
-	*process = (struct backup_process){ .backups = backups,
-		.callbacks = callbacks,
-		.arg = arg };
+	*process = (struct backup_process){
+		.backups = backups, .callbacks = callbacks, .arg = arg
+	};
 	if (line != NULL && backups_prepare(backups, argv, errmsg) == 0)
 		process->child = child_start(backups->local->loop, &spec,
 		    errmsg);

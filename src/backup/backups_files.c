@@ -329,8 +329,7 @@ static char *
 repository_text(struct backups *backups, const struct repository_spec *spec)
 {
 	const struct conf *conf = &backups->local->conf;
-	char secret[REPOSITORY_SECRET_MAX],
-	    errmsg[ERRMSG_MAX];
+	char secret[REPOSITORY_SECRET_MAX], errmsg[ERRMSG_MAX];
 	char *text;
 
 	if (spec->place[0] == '\0')

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "core/backup_outcome.h"
-#include "core/decide.h"
 #include "core/shorten.h"
 #include "core/texts.h"
 #include "lib/json_text.h"

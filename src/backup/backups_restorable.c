@@ -51,7 +51,8 @@ listed(void *arg, const struct backup_reply *reply)
 static void
 begin(struct backups *backups)
 {
-	static const struct backup_process_callbacks callbacks = { NULL, listed };
+	static const struct backup_process_callbacks callbacks = { NULL,
+		listed };
 	char errmsg[ERRMSG_MAX];
 	json_t *list = backups_repositories(backups->local, errmsg);
 

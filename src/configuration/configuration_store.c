@@ -21,7 +21,6 @@
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
-#include "lib/json_text.h"
 
 static char *
 path_of(const char *state_dir, const struct configuration_id *id,

@@ -10,7 +10,6 @@
 
 #include "lib/allocate.h"
 #include "lib/fail.h"
-#include "lib/json_text.h"
 
 const json_t *
 rule_list_primary(const json_t *list)

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 
 #include "archive_internal.h"
-#include "core/backup_outcome.h"
 #include "core/mutant.h"
 #include "core/shorten.h"
 #include "execute/work_copy.h"

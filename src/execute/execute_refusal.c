@@ -111,8 +111,7 @@ answered(struct execute *ex, const char *error, int row_count, int column_count,
 		    "valid; reloading again");
 		reload = execute_work_new(ex, TASK_RELOAD_AGAIN,
 		    sizeof(*reload));
-		execute_work(reload, "reload the configuration",
-			    reloaded);
+		execute_work(reload, "reload the configuration", reloaded);
 		break;
 	case REFUSAL_WORK_AROUND:
 		go_back(ex, rows[3]);

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "core/corruption.h"
-#include "core/shorten.h"
 #include "core/texts.h"
 #include "execute/member_address.h"
 #include "lib/clock.h"

@@ -11,10 +11,8 @@
 #include <time.h>
 
 #include "core/command.h"
-#include "core/decide.h"
 #include "core/texts.h"
 #include "execute/execute.h"
-#include "host/postgres_setting.h"
 #include "host/postgres_value.h"
 #include "lib/background.h"
 #include "lib/file.h"

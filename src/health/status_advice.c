@@ -13,7 +13,6 @@
 #include "core/corruption.h"
 #include "core/database_commands.h"
 #include "core/decide_remedy.h"
-#include "core/forecast_run.h"
 #include "core/liveness.h"
 #include "core/primary_health.h"
 #include "core/sites.h"

@@ -2,7 +2,6 @@
  * status_drift.c - warnings about nodes whose configuration differs from the
  * primary's.  Standbys that differ in the same way share one warning.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "configuration/drift.h"

@@ -11,7 +11,6 @@
 #include "core/copies.h"
 #include "core/durability.h"
 #include "core/liveness.h"
-#include "core/sites.h"
 #include "core/tags.h"
 #include "core/texts.h"
 #include "membership/link_ping.h"

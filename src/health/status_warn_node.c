@@ -5,7 +5,6 @@
 #include "health/status_warn.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "checks/check_round.h"
 #include "core/damage.h"

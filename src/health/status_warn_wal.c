@@ -4,8 +4,6 @@
  */
 #include "health/status_warn.h"
 
-#include <stdio.h>
-
 static void
 warn_of_conflict(struct assessment *s, const struct member *member,
     const struct report_wal_state *wal)

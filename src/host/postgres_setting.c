@@ -249,7 +249,8 @@ bool
 postgres_find_setting(const char *file, const char *name, const char *skip,
     char *value, size_t size)
 {
-	json_auto_t *settings = postgres_read_settings(json_object(), file, skip);
+	json_auto_t *settings = postgres_read_settings(json_object(), file,
+	    skip);
 	char key[128];
 
 	typed_word(name, key, sizeof(key));

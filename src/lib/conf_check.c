@@ -40,18 +40,19 @@ is_inside(const char *path, const char *dir)
 
 /* An address that others dial cannot be a wildcard. */
 static int
-check_reachable(const char *path, const char *address,
-    const char *default_port, char *errmsg)
+check_reachable(const char *path, const char *address, const char *default_port,
+    char *errmsg)
 {
 	char host[ADDRESS_MAX_LEN + 1], port[8];
 
 	if (address[0] == '\0')
 		return 0;
-	if (conf_split_address(address, default_port, host, sizeof(host),
-	    port, sizeof(port), errmsg) != 0)
+	if (conf_split_address(address, default_port, host, sizeof(host), port,
+		sizeof(port), errmsg) != 0)
 		return -1;
 	if (strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0)
-		return fail(errmsg, "key \"%s\": \"%s\" is not an address that "
+		return fail(errmsg,
+		    "key \"%s\": \"%s\" is not an address that "
 		    "other hosts can reach; specify the address or name of "
 		    "this host",
 		    path, address);
@@ -77,10 +78,13 @@ check_directories(const struct conf *conf, char *errmsg)
 		return -1;
 	if (is_inside(conf->data_dir, conf->state_dir))
 		return fail(errmsg,
-		    "key \"postgresql.data_dir\": \"%s\" is inside state_dir \"%s\"",
+		    "key \"postgresql.data_dir\": \"%s\" is inside state_dir "
+		    "\"%s\"",
 		    conf->data_dir, conf->state_dir);
-	if (check_outside(conf, "postgresql.passfile", conf->passfile, errmsg) != 0 ||
-	    check_outside(conf, "postgresql.log_file", conf->log_file, errmsg) != 0 ||
+	if (check_outside(conf, "postgresql.passfile", conf->passfile,
+		errmsg) != 0 ||
+	    check_outside(conf, "postgresql.log_file", conf->log_file,
+		errmsg) != 0 ||
 	    check_outside(conf, "run_dir", conf->run_dir, errmsg) != 0)
 		return -1;
 	return check_outside(conf, "known_hosts", conf->known_hosts, errmsg);
@@ -96,30 +100,34 @@ conf_check(const struct conf *conf, char *errmsg)
 	for (unsigned i = 0; (key = conf_key_at(i)) != NULL; i++)
 		if (key->fallback == NULL &&
 		    conf_key_value(conf, key)[0] == '\0' &&
-		    (strcmp(key->path, "cluster") == 0 || !conf_takes_defaults(conf)) &&
+		    (strcmp(key->path, "cluster") == 0 ||
+			!conf_takes_defaults(conf)) &&
 		    (conf_key_in_group(key) == NULL || conf->has_postgresql))
 			return fail(errmsg, "key \"%s\" is missing (%s)",
 			    key->path, key->help);
-	if (check_reachable("advertise", conf->advertise, PORT_AGENT,
-	    errmsg) != 0)
+	if (check_reachable("advertise", conf->advertise, PORT_AGENT, errmsg) !=
+	    0)
 		return -1;
 	for (unsigned i = 0; i < conf->peer_count; i++) {
 		if (check_reachable("peers", conf->peers[i], PORT_AGENT,
-		    errmsg) != 0)
+			errmsg) != 0)
 			return -1;
 	}
 	if (strlen(conf->run_dir) + strlen("/control.sock") > socket_max)
-		return fail(errmsg, "key \"run_dir\": \"%s\" is too long for a "
+		return fail(errmsg,
+		    "key \"run_dir\": \"%s\" is too long for a "
 		    "Unix-domain socket path (maximum %zu bytes in total)",
 		    conf->run_dir, socket_max);
 	if (!conf->has_postgresql)
 		return 0;
 	if (strlen(conf->socket_dir) + strlen("/.s.PGSQL.65535") > socket_max)
-		return fail(errmsg, "key \"postgresql.socket_dir\": \"%s\" is "
+		return fail(errmsg,
+		    "key \"postgresql.socket_dir\": \"%s\" is "
 		    "too long for a Unix-domain socket path (maximum %zu bytes "
-		    "in total)", conf->socket_dir, socket_max);
+		    "in total)",
+		    conf->socket_dir, socket_max);
 	if (check_reachable("postgresql.advertise", conf->pg_advertise,
-	    PORT_POSTGRES, errmsg) != 0)
+		PORT_POSTGRES, errmsg) != 0)
 		return -1;
 	return conf->data_dir[0] != '\0' ? check_directories(conf, errmsg) : 0;
 }

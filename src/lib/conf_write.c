@@ -17,7 +17,8 @@ put_quoted(struct text_buffer *out, const char *text)
 {
 	text_add(out, "\"");
 	for (; *text != '\0'; text++)
-		text_add(out, "%s%c", *text == '"' || *text == '\\' ? "\\" : "", *text);
+		text_add(out, "%s%c", *text == '"' || *text == '\\' ? "\\" : "",
+		    *text);
 	text_add(out, "\"");
 }
 
@@ -50,13 +51,15 @@ put_keys(struct text_buffer *out, const struct conf *conf, bool everything)
 		if (name != NULL && !conf->has_postgresql)
 			continue;
 		if (group != (name != NULL))
-			text_add(out, "%s", group ? "};\n" : "postgresql:\n{\n");
+			text_add(out, "%s",
+			    group ? "};\n" : "postgresql:\n{\n");
 		group = name != NULL;
 		if (!everything && conf_key_is_default(conf, key))
 			continue;
 		if (everything)
 			text_add(out, "%s# %s\n", group ? "  " : "", key->help);
-		text_add(out, "%s%s = ", group ? "  " : "", group ? name : key->path);
+		text_add(out, "%s%s = ", group ? "  " : "",
+		    group ? name : key->path);
 		put_value(out, conf, key);
 		text_add(out, ";\n");
 	}
@@ -69,9 +72,12 @@ conf_describe(const struct conf *conf)
 
 	if (conf->file[0] != '\0')
 		text_add(&out, "# %s%s\n", conf->file,
-		    conf->uses_environment ? ", if it exists, and the environment" : "");
+		    conf->uses_environment ?
+			", if it exists, and the environment" :
+			"");
 	if (!conf->has_postgresql)
-		text_add(&out, "# no postgresql group: this node is a witness\n");
+		text_add(&out,
+		    "# no postgresql group: this node is a witness\n");
 	put_keys(&out, conf, true);
 	return text_finish(&out, NULL);
 }

@@ -161,7 +161,8 @@ json_t *
 json_from_bytes(const char *bytes)
 {
 	const unsigned char *from = (const unsigned char *)bytes;
-	SCOPED_FREE char *text = bytes != NULL ? malloc(2 * strlen(bytes) + 1) : NULL;
+	SCOPED_FREE char *text = bytes != NULL ? malloc(2 * strlen(bytes) + 1) :
+						 NULL;
 	size_t len = 0;
 
 	if (text == NULL)
@@ -180,12 +181,12 @@ json_to_bytes(const json_t *string)
 {
 	const unsigned char *from = (const unsigned char *)
 	    json_string_value(string);
-	char *bytes = from != NULL ? malloc(json_string_length(string) + 1) :
-				     NULL;
 	size_t len = 0;
+	char *bytes;
 
-	if (bytes == NULL)
+	if (from == NULL)
 		return NULL;
+	bytes = allocate(json_string_length(string) + 1);
 	for (; *from != '\0'; from++)
 		if (*from < 0x80)
 			bytes[len++] = (char)*from;

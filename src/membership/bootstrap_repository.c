@@ -247,7 +247,8 @@ take_earlier_attempt(const struct found_source *source,
 		return remove_restored(pg, plan, errmsg);
 	}
 	report(source,
-	    "continuing with the data that an earlier attempt already restored");
+	    "continuing with the data that an earlier attempt already "
+	    "restored");
 	if (postgres_stop_alone(pg, STOP_MS, errmsg) != 0)
 		return -1;
 	*result = json_incref(json_object_get(record, "result"));

@@ -241,12 +241,13 @@ bootstrap_abandon(const struct conf *conf, char *errmsg)
 static bool
 has_foreign_ca(const struct conf *conf)
 {
+	const char *path = PATH_JOIN(conf->state_dir, "secrets/ca.key");
 	char errmsg[ERRMSG_MAX], *text;
 	bool foreign;
 
-	if (file_load(PATH_JOIN(conf->state_dir, "secrets/ca.key"), &text,
-		errmsg) != 0)
-		return false;
+	/* If the file cannot be read, the certificates may be the operator's. */
+	if (file_load(path, &text, errmsg) != 0)
+		return access(path, F_OK) == 0;
 	foreign = strcmp(text, CERTIFICATE_ELSEWHERE) == 0;
 	free(text);
 	return foreign;

@@ -282,7 +282,8 @@ save(struct origins *origins)
 	origin_format(origins->table, text, sizeof(text));
 	origins->unsaved = false;
 	background_write(origins->local->loop, &origins->saving, "act",
-	    PATH_JOIN(origins->local->conf.state_dir, FILE_NAME), allocate_text(text));
+	    PATH_JOIN(origins->local->conf.state_dir, FILE_NAME),
+	    allocate_text(text));
 }
 
 /* Loads the saved addresses.  Called once, at agent startup. */

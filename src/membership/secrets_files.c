@@ -12,7 +12,6 @@
  */
 #include "secrets_files.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

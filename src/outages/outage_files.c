@@ -24,7 +24,6 @@
 #include "lib/crc32c.h"
 #include "lib/file.h"
 #include "lib/log.h"
-#include "net/wire.h"
 
 #define LOG_FILE      "outages"
 #define STAMP_FILE    "last_service"

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "execute/server.h"
-#include "membership/link_ping.h"
 #include "net/wire.h"
 
 /* An agent offers its list to the primary at most this often. */

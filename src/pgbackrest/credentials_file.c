@@ -7,7 +7,6 @@
 #include "pgbackrest/credentials_file.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/texts.h"

@@ -9,7 +9,6 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -175,8 +174,9 @@ pgbackrest_conf_parse(struct pgbackrest_conf *conf, const char *file,
 		return fail(errmsg, "out of memory");
 	conf->options = grown;
 	while (error == NULL && option.line < json_array_size(lines)) {
-		SCOPED_FREE char *line = allocate_text(json_string_value(json_array_get(lines,
-		    option.line++)));
+		SCOPED_FREE char *line =
+		    allocate_text(json_string_value(json_array_get(lines,
+			option.line++)));
 
 		if (line[0] == '[')
 			error = parse_section(conf, &option, line);
@@ -195,8 +195,9 @@ read_file(struct pgbackrest_conf *conf, const char *path, char *errmsg)
 {
 	json_auto_t *lines = text_lines_read(path, errmsg);
 
-	return lines != NULL ? pgbackrest_conf_parse(conf, path, lines, errmsg) :
-			       -1;
+	return lines != NULL ?
+	    pgbackrest_conf_parse(conf, path, lines, errmsg) :
+	    -1;
 }
 
 /*
@@ -212,8 +213,7 @@ read_directory(struct pgbackrest_conf *conf, const char *directory,
 
 	while (walk_next(&walk))
 		if (access(walk.path, F_OK) == 0 || errno != ENOENT)
-			walk.result = read_file(conf, walk.path,
-			    errmsg);
+			walk.result = read_file(conf, walk.path, errmsg);
 	return walk.result;
 }
 

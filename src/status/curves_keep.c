@@ -7,8 +7,6 @@
  */
 #include "status/curves_keep.h"
 
-#include <stdlib.h>
-
 #include "curves_measure.h"
 #include "lib/allocate.h"
 #include "outages/outage_keeper.h"

@@ -175,7 +175,7 @@ figures_json(const struct state *state, const struct forecast *forecast,
 	    promised ? json_known(forecast->in_ms, MS_UNKNOWN) : json_null(),
 	    "lost_bytes",
 	    promised ? json_known(forecast->lost_bytes, BYTES_UNKNOWN) :
-		json_null());
+		       json_null());
 }
 
 static json_t *

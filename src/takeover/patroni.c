@@ -158,7 +158,8 @@ patroni_listen_address(const char *listen, char address[ADDRESS_MAX_LEN + 1])
 bool
 patroni_keeps_logical_slot(const json_t *dynamic, const char *name)
 {
-	const json_t *slot = json_object_get(patroni_permanent_slots(dynamic), name);
+	const json_t *slot = json_object_get(patroni_permanent_slots(dynamic),
+	    name);
 
 	return json_object_get(slot, "plugin") != NULL;
 }

@@ -8,7 +8,6 @@
 #include "ui_clusters.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "lib/allocate.h"

@@ -76,7 +76,8 @@ ui_line_of_status(const char *address, const json_t *status)
 	    json_text_or(status, "primary", NULL), "nodes",
 	    (int)json_array_size(nodes), "reachable", reachable, "warnings",
 	    (int)json_array_size(warnings), "text",
-	    json_text_or(json_array_get(warnings, 0), "text", NULL), "hosts", hosts);
+	    json_text_or(json_array_get(warnings, 0), "text", NULL), "hosts",
+	    hosts);
 }
 
 json_t *

@@ -3,7 +3,6 @@
  * since the last backup.
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/shorten.h"

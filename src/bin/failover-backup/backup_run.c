@@ -24,7 +24,8 @@ run_init(struct backup_run *run, const char *dir)
 	snprintf(run->dir, sizeof(run->dir), "%s", dir);
 	/* PGBACKREST_* variables would override the files that this program writes. */
 	child_leave_agent();
-	if (conf_read(&run->conf, PATH_JOIN(dir, "node.conf"), run->errmsg) != 0)
+	if (conf_read(&run->conf, PATH_JOIN(dir, "node.conf"), run->errmsg) !=
+	    0)
 		return -1;
 	run->cluster = json_load_file(cluster, 0, NULL);
 	if (run->cluster == NULL)

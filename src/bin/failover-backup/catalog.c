@@ -240,7 +240,7 @@ read_catalog(struct catalog *catalog, bool with_segments)
 	names = pgbackrest_list(&catalog->repo, catalog->directory,
 	    with_segments);
 	return names != NULL ? read_segments(catalog, names, with_segments) :
-				 -1;
+			       -1;
 }
 
 int

@@ -32,7 +32,7 @@ struct restored_copy {
 	json_t *settings;
 	struct replay_progress replay;
 	int64_t reached_us; /* time of the last replayed commit, or 0 */
-	/* Remarks for the user, each of which starts with "; ". */
+	/* Remarks for the user, with "; " between them. */
 	char notes[ERRMSG_MAX];
 };
 

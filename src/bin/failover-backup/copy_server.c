@@ -178,9 +178,8 @@ prepare_recovery(struct restored_copy *copy, const json_t *plan)
 	if (copy->beside)
 		(void)unlink(aside);
 	(void)unlink(PATH_JOIN(data_dir, "standby.signal"));
-	return file_write_text(PATH_JOIN(data_dir,
-				   "recovery.signal"),
-	    "", errmsg);
+	return file_write_text(PATH_JOIN(data_dir, "recovery.signal"), "",
+	    errmsg);
 }
 
 /*

@@ -6,7 +6,6 @@
  * be reached by the cluster's clients, write to the archive, consume rows from
  * subscriptions, or touch the files of the node's own server.
  */
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>

@@ -11,7 +11,6 @@
 
 #include "core/backup_outcome.h"
 #include "core/mutant.h"
-#include "core/texts.h"
 #include "lib/clock.h"
 
 #define DAY_US	  (86400 * SECOND_US)
@@ -29,7 +28,8 @@ void
 corruption_describe(struct catalog *catalog, const struct backup *backup,
     char text[ERRMSG_MAX])
 {
-	json_auto_t *files = pgbackrest_corrupt_files(&catalog->repo, backup->label);
+	json_auto_t *files = pgbackrest_corrupt_files(&catalog->repo,
+	    backup->label);
 	const size_t count = json_array_size(files);
 	char more[48] = "";
 

@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "owner.h"
-#include "pgbackrest/repository_conf.h"
 
 static void *
 watch_agent(void *unused)

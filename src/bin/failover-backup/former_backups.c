@@ -7,14 +7,12 @@
  * only their marks.
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "backup/backups.h"
 #include "backup/kept_repositories.h"
 #include "channel.h"
-#include "copy.h"
 #include "lib/file.h"
 #include "net/password.h"
 #include "net/tls_stranger.h"

@@ -10,8 +10,7 @@
 
 /* ---- new_cluster_check.c ---- */
 int new_cluster_check_version(struct backup_run *run, unsigned major);
-int new_cluster_check_tablespaces(struct catalog *catalog,
-    const char *label);
+int new_cluster_check_tablespaces(struct catalog *catalog, const char *label);
 /* Starts PostgreSQL with the restored configuration, and stops it again. */
 json_t *verb_try_start(struct backup_run *run);
 

@@ -44,8 +44,9 @@ mark_primary(struct backup_run *run, char name[WAL_NAME_MAX])
 {
 	const struct backup_request request = { .verb = VERB_MARK };
 	const char *primary = run_primary(run);
-	json_auto_t *reply = primary != NULL ? verbs_ask(run, primary, &request) :
-					  NULL;
+	json_auto_t *reply = primary != NULL ?
+	    verbs_ask(run, primary, &request) :
+	    NULL;
 
 	if (reply == NULL)
 		return -1;

@@ -3,9 +3,7 @@
  * backup, archiving the current WAL file, and copying WAL to the second
  * repository.
  */
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "advisory_lock.h"

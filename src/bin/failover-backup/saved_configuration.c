@@ -16,7 +16,6 @@
 
 #include "backup_run.h"
 #include "core/texts.h"
-#include "host/postgres_value.h"
 #include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/file.h"
@@ -138,9 +137,9 @@ save_rules(struct backup_run *run, const char *from, const char *directory,
 	whole = whole_rules(&run->pg, from, raw);
 	if (whole == NULL)
 		return fail(run->errmsg, "out of memory");
-	return file_replace_unsynced(
-	    PATH_FORMAT("%s/%s" WHOLE_SUFFIX, directory, name), whole, 0600,
-	    run->errmsg);
+	return file_replace_unsynced(PATH_FORMAT("%s/%s" WHOLE_SUFFIX,
+					 directory, name),
+	    whole, 0600, run->errmsg);
 }
 
 /* ---- before a backup ---- */
@@ -392,8 +391,9 @@ install_rules(struct backup_run *run, const struct postgres *pg,
     const char *name, const char *path, json_t *notes)
 {
 	SCOPED_FREE char *text = read_saved(pg, name);
-	SCOPED_FREE char *whole = text != NULL ? read_replacement(pg, name, path, text) :
-				     NULL;
+	SCOPED_FREE char *whole = text != NULL ?
+	    read_replacement(pg, name, path, text) :
+	    NULL;
 	const char *rules = whole != NULL ? whole : text;
 	struct text_buffer out = { 0 };
 	int result = 0;

@@ -374,7 +374,8 @@ json_t *
 verb_look(struct backup_run *run)
 {
 	static struct catalog catalog;
-	const char *shared = json_text(json_object_get(run->cluster, "settings"),
+	const char *shared = json_text(json_object_get(run->cluster,
+					   "settings"),
 	    "archive_command");
 	json_auto_t *nodes = json_object();
 	json_auto_t *info = NULL;

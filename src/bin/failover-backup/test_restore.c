@@ -78,10 +78,10 @@ check_gap(struct catalog *catalog, const json_t *plan)
 	if (strcmp(restore_plan_read(again).missing_wal, missing) != 0)
 		return 0;
 	return fail(run->errmsg,
-			    MISSING_WAL_FORMAT
-			    "; take a backup with \"failoverctl "
-			    "backup\"",
-			    missing);
+	    MISSING_WAL_FORMAT
+	    "; take a backup with \"failoverctl "
+	    "backup\"",
+	    missing);
 }
 
 json_t *
@@ -114,9 +114,9 @@ verb_test(struct backup_run *run)
 		ask_query(&copy, &catalog.repo.spec) == 0) &&
 	    check_gap(&catalog, plan) == 0) {
 		snprintf(text, sizeof(text),
-		    "%s restored on %s and checked with %s%s",
+		    "%s restored on %s and checked with %s%s%s",
 		    restore_plan_read(plan).label, run->conf.node, how,
-		    copy.notes);
+		    copy.notes[0] != '\0' ? "; " : "", copy.notes);
 		data = backup_result_json(&(struct backup_result){
 		    .text = text });
 	}

@@ -7,7 +7,6 @@
  */
 #include "wal_scan.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

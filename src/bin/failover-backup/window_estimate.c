@@ -5,7 +5,6 @@
  * Such a node cannot read WAL.  It uses the time at which the last WAL file was
  * archived in place of the last commit time, and `backup list` says so.
  */
-#include <stdio.h>
 #include <unistd.h>
 
 #include "lib/path.h"

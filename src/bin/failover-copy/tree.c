@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/directory.h"
 #include "lib/fail.h"
 #include "lib/file.h"
@@ -260,7 +261,7 @@ tree_read(struct copy *copy, char *errmsg)
 		if (!entry->is_directory)
 			entry->size = strtoull(PQgetvalue(res, i, 1), NULL, 10);
 		if (!PQgetisnull(res, i, 3) && PQgetvalue(res, i, 3)[0] == '/')
-			entry->location = strdup(PQgetvalue(res, i, 3));
+			entry->location = allocate_text(PQgetvalue(res, i, 3));
 		if (entry->path == NULL)
 			break;
 		copy->count++;

@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "console.h"
-#include "core/shorten.h"
 #include "core/texts.h"
 #include "haproxy_front.h"
 #include "haproxy_text.h"

@@ -65,8 +65,7 @@ copy_file(struct base_copy *copy, const char *relative, off_t size)
 	copy->bytes += sparse ? 0 : (uint64_t)size;
 	if (copy->measuring)
 		return 0;
-	in = open(from,
-	    O_RDONLY | O_CLOEXEC);
+	in = open(from, O_RDONLY | O_CLOEXEC);
 	if (in < 0)
 		return errno == ENOENT ?
 		    0 :
@@ -280,9 +279,9 @@ base_copy_take(struct upgrade_run *run, PGconn *conn,
     const struct cluster_pair *pair, bool sparse)
 {
 	json_auto_t *relations = json_object();
-	struct base_copy copy = { .run = run,
-		.pair = pair,
-		.sparse = relations };
+	struct base_copy copy = {
+		.run = run, .pair = pair, .sparse = relations
+	};
 	struct postgres_control control;
 
 	/* A standby's pg_control says where its backup ends, so it comes last. */

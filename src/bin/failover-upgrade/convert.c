@@ -249,8 +249,8 @@ work_convert(struct upgrade_run *run)
 	    leftovers_stop(run, &pair) != 0 ||
 	    file_read_text(PATH_JOIN(pair.dir, SUPERUSER_NAME), pair.superuser,
 		sizeof(pair.superuser), run->errmsg) != 0 ||
-	    file_replace_unsynced(PATH_JOIN(pair.dir, STOPPED_NAME),
-		"", 0600, run->errmsg) != 0 ||
+	    file_replace_unsynced(PATH_JOIN(pair.dir, STOPPED_NAME), "", 0600,
+		run->errmsg) != 0 ||
 	    marker_advance(run, UPGRADING_CONVERTING) != 0 ||
 	    settings_read(run, pair.dir) != 0 || run->obstacles > 0 ||
 	    run_timed(run, &pair) != 0 || collations_restore(run, &pair) != 0 ||

@@ -90,7 +90,8 @@ int
 failure_describe(struct upgrade_run *run, const struct cluster_pair *pair)
 {
 	char message[ERRMSG_MAX] = "pg_upgrade failed: ";
-	SCOPED_FREE char *log = programs_read_log(PATH_JOIN(pair->dir, "pg_upgrade.log"));
+	SCOPED_FREE char *log = programs_read_log(PATH_JOIN(pair->dir,
+	    "pg_upgrade.log"));
 
 	if (log == NULL || log[0] == '\0')
 		return -1;

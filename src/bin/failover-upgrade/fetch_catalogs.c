@@ -272,8 +272,7 @@ write_part(struct fetch_catalogs *fetch, const PGresult *row)
 		return fail(fetch->run->errmsg,
 		    "the primary has sent a file that it had not listed");
 	memcpy(&at, PQgetvalue(row, 0, 1), sizeof(at));
-	fd = open(path,
-	    O_WRONLY | O_CLOEXEC);
+	fd = open(path, O_WRONLY | O_CLOEXEC);
 	errno = fd >= 0 ? ENOSPC : errno;
 	result = fd >= 0 &&
 		pwrite(fd, PQgetvalue(row, 0, 2), len, (off_t)be64toh(at)) ==

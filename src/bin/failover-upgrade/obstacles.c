@@ -164,8 +164,7 @@ remember_collation(void *collations, const char *database, const PGresult *rows,
 {
 	(void)database;
 	if (!PQgetisnull(rows, row, 4))
-		json_object_set_new(collations,
-		    PQgetvalue(rows, row, 5),
+		json_object_set_new(collations, PQgetvalue(rows, row, 5),
 		    json_string(PQgetvalue(rows, row, 4)));
 }
 

@@ -109,9 +109,7 @@ check_links(struct upgrade_run *run)
 	const char *path = PATH_JOIN(run->pg.data_dir, "base");
 	struct stat data, base;
 
-	if (stat(run->pg.data_dir, &data) == 0 &&
-	    stat(path, &base) ==
-		0 &&
+	if (stat(run->pg.data_dir, &data) == 0 && stat(path, &base) == 0 &&
 	    data.st_dev != base.st_dev)
 		finding_obstacle(run,
 		    "Move it into the data directory, or use a tablespace.",
@@ -167,8 +165,7 @@ recover(struct upgrade_run *run, const struct cluster_pair *pair,
 	PGconn *conn = NULL;
 	int result;
 
-	if (chmod(path,
-		0500) != 0)
+	if (chmod(path, 0500) != 0)
 		return file_fail(run->errmsg, "protect directory", path);
 	if (server_start(run, pair, &pair->old, SERVER_ISOLATED) == 0)
 		conn = session_to_copy(run, pair, &pair->old);
@@ -179,8 +176,7 @@ recover(struct upgrade_run *run, const struct cluster_pair *pair,
 	PQfinish(conn);
 	if (result != 0 || server_stop(run, &pair->old, false) != 0)
 		return -1;
-	return directory_clear(PATH_JOIN(pair->old.data_dir,
-				   "pg_twophase"),
+	return directory_clear(PATH_JOIN(pair->old.data_dir, "pg_twophase"),
 	    "*", run->errmsg);
 }
 

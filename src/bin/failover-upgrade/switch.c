@@ -72,8 +72,7 @@ move_cluster(struct upgrade_run *run, const char *from, const char *from_wal,
 	    move_database(from, to, run->errmsg) != 0 ||
 	    move_wal(from_wal, to_wal, run->errmsg) != 0)
 		return -1;
-	for (size_t i = 0; i < COUNT_OF(directories);
-	     i++)
+	for (size_t i = 0; i < COUNT_OF(directories); i++)
 		if (file_sync_directory(directories[i], run->errmsg) != 0)
 			return -1;
 	return 0;

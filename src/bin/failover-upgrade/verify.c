@@ -186,7 +186,8 @@ work_verify(struct upgrade_run *run)
 	const char *dir = PATH_JOIN(run->pg.run_dir, SOCKET_NAME);
 
 	if ((restores && replacement_check(run) != 0) ||
-	    cluster_pair_init(run, &pair, dir, run->pg.data_dir, SOCKET_NAME) != 0)
+	    cluster_pair_init(run, &pair, dir, run->pg.data_dir, SOCKET_NAME) !=
+		0)
 		return -1;
 	if (run->request.is_way_back)
 		return try_start(run, &pair);

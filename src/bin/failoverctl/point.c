@@ -140,13 +140,8 @@ point_read(const char *text, int64_t now_us, char *errmsg)
 		return json_object();
 	if (skip_word(&rest, "name:"))
 		return json_pack("{s:o}", "name", control_text(rest));
-	/*
-	 * A backup label is also sent as a restore point name, because an older
-	 * node would ignore the "label" key and restore to "latest".
-	 */
 	if (is_label(bare))
-		return json_pack("{s:o,s:o}", "label", control_text(bare),
-		    "name", control_text(bare));
+		return json_pack("{s:o}", "label", control_text(bare));
 	if (is_number(bare))
 		return read_number(bare, now_us, errmsg);
 	(void)(skip_word(&rest, "lsn:") || skip_word(&rest, "xid:"));

@@ -16,7 +16,6 @@
 #include "control_sites.h"
 #include "core/liveness.h"
 #include "core/node_commands.h"
-#include "core/shorten.h"
 #include "core/texts.h"
 #include "status/explain.h"
 

@@ -11,8 +11,6 @@
 #include "core/mutant.h"
 #include "decide_internal.h"
 
-#include <string.h>
-
 /* first retry delay; quadrupled after each failure */
 #define RETRY_US    INT64_C(2000000)
 #define RETRY_STEPS 5U

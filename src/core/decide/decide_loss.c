@@ -5,7 +5,6 @@
  * The text states what is known and that the rest is unknown, so that an
  * operator cannot mistake a lower bound for an upper bound.
  */
-#include <string.h>
 
 #include "core/mutant.h"
 #include "core/texts.h"

@@ -8,7 +8,6 @@
 #include "database_internal.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "core/mutant.h"
 #include "core/primary_health.h"

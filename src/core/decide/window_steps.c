@@ -1,7 +1,6 @@
 /*
  * window_steps.c - the steps of a maintenance window, and what holds each back.
  */
-#include <string.h>
 
 #include "core/forecast_change.h"
 #include "core/mutant.h"

@@ -7,8 +7,6 @@
  */
 #include "core/login_check.h"
 
-#include <string.h>
-
 #include "core/mutant.h"
 #include "core/texts.h"
 

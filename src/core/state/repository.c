@@ -4,7 +4,6 @@
  */
 #include "core/repository.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "core/shorten.h"

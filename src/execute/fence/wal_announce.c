@@ -7,8 +7,6 @@
  */
 #include "execute/wal_check.h"
 
-#include <string.h>
-
 #include "core/mutant.h"
 #include "execute/server.h"
 #include "lib/log.h"

@@ -4,7 +4,6 @@
  * They copy, verify, rewind or upgrade a data directory, or archive one of its
  * WAL files.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -9,7 +9,6 @@
 #include "postgres/postgres.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>

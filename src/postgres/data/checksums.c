@@ -7,7 +7,6 @@
 #include "postgres/checksums.h"
 
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -5,7 +5,6 @@
  * standbys have them.  The command waits until the slot is free, so a consumer
  * that is streaming has to connect again, once.
  */
-#include <string.h>
 
 #include "core/shorten.h"
 #include "lib/clock.h"

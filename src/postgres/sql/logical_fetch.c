@@ -4,7 +4,6 @@
  * PostgreSQL reads a slot's file only when it starts.  A copy must never keep it
  * from starting, nor replace an existing slot.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

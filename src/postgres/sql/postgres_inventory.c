@@ -8,7 +8,6 @@
 #include "postgres/postgres_inventory.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "lib/clock.h"
 #include "lib/fail.h"

@@ -16,7 +16,6 @@
 #include "core/texts.h"
 #include "core/wal_end.h"
 #include "core/wal_file.h"
-#include "postgres/postgres_agent_access.h"
 #include "postgres/probe_sql.h"
 
 #define RARE_MS	    5000

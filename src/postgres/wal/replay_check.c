@@ -5,7 +5,6 @@
 #include "postgres/replay_check.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/mutant.h"
 #include "lib/directory.h"

@@ -16,7 +16,6 @@
 
 #include "core/mutant.h"
 #include "lib/allocate.h"
-#include "lib/conf.h"
 #include "lib/crc32c.h"
 #include "lib/fail.h"
 #include "lib/file.h"

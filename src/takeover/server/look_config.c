@@ -16,7 +16,6 @@
 #include "host/memory.h"
 #include "host/postgres_setting.h"
 #include "host/postgres_value.h"
-#include "lib/file.h"
 #include "lib/secret_file.h"
 #include "postgres/postgres_fallback.h"
 #include "postgres/postgres_log_file.h"

@@ -199,8 +199,8 @@ look_at_standbys(PGconn *conn, unsigned members, struct findings *look)
 	    "HOST --adopt DIR\"; no data is copied.",
 	    "%d standby%s set up manually: %s; %s will keep streaming, but "
 	    "will never be promoted",
-	    count, count == 1 ? " was" : "s were",
-	    names, count == 1 ? "it" : "they");
+	    count, count == 1 ? " was" : "s were", names,
+	    count == 1 ? "it" : "they");
 	if (synchronous > 0)
 		finding_warn(look, NULL,
 		    "commits currently wait for %d of these standbys; once "

@@ -231,7 +231,7 @@ backup_list(struct cli *cli, json_t *previews)
 	const struct table_style style = cli_style(cli, stdout);
 	SCOPED_ANSWER struct answer answer = { 0 };
 	json_auto_t *found = backup_work(cli,
-		   &(struct backup_request){ .verb = VERB_LIST }, &answer);
+	    &(struct backup_request){ .verb = VERB_LIST }, &answer);
 	json_t *one;
 	json_t *state = found != NULL ? backup_state(cli, NULL, &answer) : NULL;
 	int status = EXIT_DONE;

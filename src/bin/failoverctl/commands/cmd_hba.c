@@ -221,7 +221,8 @@ edit_rules(struct hba_command *hba)
 	if (config_open(&hba->change, cli, true) != 0 ||
 	    config_check_same_rules(&hba->change, hba->ident) != 0)
 		return -1;
-	present = config_rules_of(&hba->change, hba->change.reference, hba->ident);
+	present = config_rules_of(&hba->change, hba->change.reference,
+	    hba->ident);
 	if (strcmp(present, hba->list) != 0)
 		return refuse(hba,
 		    "the rules were changed by someone else while the editor "

@@ -207,8 +207,8 @@ static json_t *
 make_plan(struct cli *cli, struct answer *answer)
 {
 	char errmsg[ERRMSG_MAX];
-	json_auto_t *to = point_read_aloud(cli_value(cli, "--to"), clock_wall_us(),
-	    errmsg);
+	json_auto_t *to = point_read_aloud(cli_value(cli, "--to"),
+	    clock_wall_us(), errmsg);
 	const struct backup_request request = { .verb = VERB_PLAN,
 		.target = to,
 		.on_node = cli_value(cli, "--node"),

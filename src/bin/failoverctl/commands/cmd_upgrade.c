@@ -448,7 +448,7 @@ cmd_upgrade(struct cli *cli)
 	if (target == NULL)
 		return EXIT_USAGE_ERROR;
 	return cli_has(cli, "--rehearse") ? rehearse(cli, target) :
-					      upgrade(cli, target, at_us);
+					    upgrade(cli, target, at_us);
 }
 
 static const struct option_rule upgrade_options[] = {

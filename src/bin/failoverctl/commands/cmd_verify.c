@@ -78,8 +78,7 @@ report_results(struct cli *cli, const json_t *names, const json_t *failures,
 		const int status = find_result(cli, json_string_value(name),
 		    failures, &answer);
 
-		if (answer.signal != 0 ||
-		    (is_named && status > EXIT_DEGRADED))
+		if (answer.signal != 0 || (is_named && status > EXIT_DEGRADED))
 			return cli_finish(cli, &answer);
 		has_corrupt |= status == EXIT_DEGRADED;
 		worst = status > worst ? status : worst;

@@ -2,7 +2,6 @@
  * cmd_version.c - failoverctl version: prints the versions of failoverctl and
  * of the local agent.
  */
-#include <stdio.h>
 
 #include "../cli.h"
 #include "lib/json_text.h"

@@ -183,7 +183,8 @@ apply_settings(struct config_change *change, json_t *scopes)
 static int
 apply_rules(struct config_change *change, const json_t *file, bool ident)
 {
-	SCOPED_FREE char *text = json_to_bytes(json_object_get(file, RULES_FILE(ident)));
+	SCOPED_FREE char *text = json_to_bytes(json_object_get(file,
+	    RULES_FILE(ident)));
 
 	if (text != NULL &&
 	    (config_check_same_rules(change, ident) != 0 ||

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "config_change.h"
-#include "configuration/drift.h"
 #include "core/settings.h"
 #include "core/texts.h"
 #include "host/postgres_value.h"

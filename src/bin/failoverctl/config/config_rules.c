@@ -156,7 +156,8 @@ check_characters(struct config_change *change, const char *line,
 int
 config_tidy_rules(struct config_change *change, bool ident, char *text)
 {
-	SCOPED_FREE char *present = config_rules_of(change, change->reference, ident);
+	SCOPED_FREE char *present = config_rules_of(change, change->reference,
+	    ident);
 	char *line;
 	unsigned number = 1;
 	int result = 0;
@@ -282,7 +283,8 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
     const struct hba_rules *next)
 {
 	const bool same = config_check_same_rules(change, ident) == 0;
-	SCOPED_FREE char *first = config_rules_of(change, change->reference, ident);
+	SCOPED_FREE char *first = config_rules_of(change, change->reference,
+	    ident);
 	const bool changes = strcmp(first, list) != 0;
 	int result = same && changes ?
 	    list_changes(change, ident, first, NULL, next) :
@@ -291,7 +293,8 @@ compare_with_nodes(struct config_change *change, bool ident, const char *list,
 	json_t *facts;
 
 	json_object_foreach(change->facts, node, facts) {
-		SCOPED_FREE char *present = config_rules_of(change, node, ident);
+		SCOPED_FREE char *present = config_rules_of(change, node,
+		    ident);
 
 		if (result == 0 && !same && strcmp(present, list) != 0)
 			result = list_changes(change, ident, present, node,

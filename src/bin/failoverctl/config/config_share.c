@@ -2,7 +2,6 @@
  * config_share.c - config share: applies one node's manual configuration
  * changes to the whole cluster.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "config_change.h"
@@ -18,8 +17,8 @@
 static json_t *
 settings_of(struct config_change *change, const char *node)
 {
-	SCOPED_FREE char *text = config_read_text(change, node, "config-summary",
-	    (struct config_fetch){ 0 });
+	SCOPED_FREE char *text = config_read_text(change, node,
+	    "config-summary", (struct config_fetch){ 0 });
 	json_auto_t *summary = text != NULL ? json_loads(text, 0, NULL) : NULL;
 	json_t *settings = json_incref(json_object_get(summary, "settings"));
 

@@ -115,8 +115,8 @@ table_details(FILE *out, const json_t *nodes, const struct table_style *style)
 		put_agent(node, nodes, line, sizeof(line));
 		if (table_number(node, "server_version", &version))
 			text_join(line, sizeof(line), ", ",
-			    "PostgreSQL %" PRId64 ".%" PRId64,
-			    version / 10000, version % 10000);
+			    "PostgreSQL %" PRId64 ".%" PRId64, version / 10000,
+			    version % 10000);
 		join_tags(json_object_get(node, "tags"), value, sizeof(value));
 		if (value[0] != '\0')
 			text_join(line, sizeof(line), ", ", "tags %s", value);

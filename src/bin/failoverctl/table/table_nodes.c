@@ -160,8 +160,9 @@ cascade_of(const json_t *nodes, const json_t *node)
 	    json_text(node, "upstream"));
 
 	return upstream != node &&
-	    strcmp(json_text(upstream, "role"), "standby") == 0 ?
-	    upstream : NULL;
+		strcmp(json_text(upstream, "role"), "standby") == 0 ?
+	    upstream :
+	    NULL;
 }
 
 /*
