@@ -16,7 +16,7 @@ struct agent;
 struct leave;
 struct services;
 
-/* argv is main()'s and must stay; NULL when there is no memory. */
+/* argv is main()'s and must stay. */
 struct leave *leave_new(struct services *services, struct agent *agent,
 	    char **argv);
 
@@ -32,7 +32,7 @@ void	leave_begin(struct leave *leave, const char *why);
 void	leave_replace(struct leave *leave);
 /* Returns the path of the installed binary. */
 const char *leave_program(const struct leave *leave);
-/* Why the last leave_replace() came to nothing; "" = it did not, or NULL. */
+/* Why the last leave_replace() came to nothing; "" = it did not. */
 const char *leave_failure(const struct leave *leave);
 /*
  * After the loop has ended and the store is closed: executes the new binary

@@ -17,7 +17,7 @@
  * Asks every member to run its checks, then calls done once, from the loop.
  * nodes has one object per member: {name, role, level, checks: [{check, level,
  * text, fix}], overrides: [{setting, text}]}.  A member that does not answer
- * gets a finding that says so.  The callback owns nodes.  For the "often"
+ * gets a finding that says so.  The callback borrows nodes.  For the "often"
  * parameter, see check_begin().
  */
 typedef void check_round_fn(void *arg, json_t *nodes);
@@ -51,7 +51,7 @@ void check_watch_take(struct checker *checker, const json_t *nodes);
  * to failoverd; see other_slots.h.
  */
 void check_watch_slots(struct checker *checker, const json_t *primary,
-    const json_t *left);
+    json_t *left);
 /*
  * Returns the orders for a member about slots that do not belong to failoverd,
  * or JSON null if this node is not the coordinator.  The caller owns the

@@ -41,7 +41,7 @@ struct other_slots {
  * primary was promoted recently.
  */
 void other_slots_update(struct other_slots *slots, uint64_t epoch,
-    const json_t *primary, const json_t *left, bool fresh);
+    const json_t *primary, json_t *left, bool fresh);
 /*
  * Returns the slot orders to send with the next check request to a member.  The
  * caller owns the result.

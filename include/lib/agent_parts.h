@@ -28,11 +28,8 @@ struct control_calls {
 	 * the time now, which the caller has read.
 	 */
 	bool (*is_turning)(void *arg, monotime_t now);
-	/*
-	 * Starts replacing the running agent with the installed binary.
-	 * Returns false if the agent is still starting up.
-	 */
-	bool (*replace)(void *arg);
+	/* Starts replacing the running agent with the installed binary. */
+	void (*replace)(void *arg);
 	/* Returns why the last attempt to replace the binary failed, or "". */
 	const char *(*replace_failure)(void *arg);
 	/* Returns why the last alarm could not be sent, or NULL. */

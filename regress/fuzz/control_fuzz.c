@@ -370,11 +370,10 @@ check_collect(struct checker *a, struct check_question *question,
 	return true;
 }
 
-static bool
+static void
 replace(void *arg)
 {
 	(void)arg;
-	return false;
 }
 
 static const char *

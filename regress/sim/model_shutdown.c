@@ -24,8 +24,6 @@ model_shutdown_begin(struct node *node)
 	free(own->leave);
 	own->control = model_control_of(node);
 	own->leave = leave_new(own, node->agent, NULL);
-	if (own->leave == NULL)
-		abort();
 	sim.running = node;
 	leave_begin(own->leave, "Terminated");
 	sim.running = NULL;

@@ -2,7 +2,6 @@
  * coordinate.c - what only the coordinator does: keep the soft view, ask the
  * core for a decision while a quorum is fresh, and propose it.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "agent/agent.h"
@@ -61,14 +60,11 @@ may_propose(const struct agent *agent)
 static void
 log_trace(const struct trace *trace)
 {
-	const char *line = trace->text, *end;
+	for (const char *line = trace->text; *line != '\0';) {
+		const size_t len = strcspn(line, "\n");
 
-	while (*line != '\0') {
-		end = strchr(line, '\n');
-		if (end == NULL)
-			end = line + strlen(line);
-		log_info("decide", "%.*s", (int)(end - line), line);
-		line = *end == '\n' ? end + 1 : end;
+		log_info("decide", "%.*s", (int)len, line);
+		line += len + (line[len] == '\n');
 	}
 }
 

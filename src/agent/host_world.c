@@ -213,9 +213,9 @@ workers_for(enum task_kind kind)
 static int
 host_begin(struct world *world, struct task *task)
 {
-	struct work_item *item = calloc(1, sizeof(*item));
+	struct work_item *item = allocate(sizeof(*item));
 
-	if (item == NULL || uv_sem_init(&item->over, 0) != 0) {
+	if (uv_sem_init(&item->over, 0) != 0) {
 		free(item);
 		return -1;
 	}

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "guard/procfs.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/clock.h"
 #include "lib/fail.h"
@@ -140,14 +141,8 @@ stuck_slot_for(const char *directory)
 static int
 before_read(const char *path, char *errmsg)
 {
-	struct trial *trial = calloc(1, sizeof(*trial)), **slot;
+	struct trial *trial = allocate(sizeof(*trial)), **slot;
 
-	/*
-	 * If there is no memory or thread for a test read, risk blocking rather
-	 * than fail the real read.
-	 */
-	if (trial == NULL)
-		return 0;
 	path_format(trial->path, "%s", path);
 	file_directory_of(path, trial->directory, sizeof(trial->directory));
 	sem_init(&trial->over, 0, 0);
@@ -156,6 +151,7 @@ before_read(const char *path, char *errmsg)
 		free(trial);
 	else if (!background_try(watched_loop, NULL, WORKERS_TRIAL, trial_run,
 		     trial_done, trial, 0)) {
+		/* Without a thread, risk blocking rather than fail the read. */
 		free(trial);
 		return 0;
 	} else if (ends_in_time(trial))

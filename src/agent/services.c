@@ -368,15 +368,10 @@ is_turning(void *arg, monotime_t now)
 	return agent_is_turning(&((struct services *)arg)->agent, now);
 }
 
-static bool
+static void
 replace(void *arg)
 {
-	struct services *services = arg;
-
-	if (services->leave == NULL)
-		return false;
-	leave_replace(services->leave);
-	return true;
+	leave_replace(((struct services *)arg)->leave);
 }
 
 static const char *
@@ -436,8 +431,7 @@ wire_control(struct services *services, struct control_parts *parts)
 	services->ui = ui_new(parts);
 	parts->gateways = gateways_new(parts, http_offers_primary,
 	    http_offers_reads, http_is_unreadable);
-	return services->checker != NULL && services->backups != NULL &&
-		parts->alarms != NULL && parts->curves != NULL &&
+	return services->backups != NULL && parts->curves != NULL &&
 		parts->gateways != NULL && services->ui != NULL ?
 	    0 :
 	    -1;

@@ -10,7 +10,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -406,7 +405,7 @@ look_at_idle(struct leave *leave)
 const char *
 leave_failure(const struct leave *leave)
 {
-	return leave != NULL ? leave->failure : "";
+	return leave->failure;
 }
 
 void

@@ -161,11 +161,9 @@ compare_conf(const struct conf *running, char *errmsg)
 	if (services_load_conf(&conf, running->file, NULL, errmsg) != 0)
 		return -1;
 	while ((key = conf_next_change(running, &conf, &at)) != NULL)
-		for (size_t i = 0; i < COUNT_OF(fixed); i++)
-			if (strcmp(key, fixed[i]) == 0)
-				return fail(errmsg,
-				    "key \"%s\" has changed in \"%s\"", key,
-				    conf.file);
+		if (text_is_among(key, fixed, COUNT_OF(fixed)))
+			return fail(errmsg, "key \"%s\" has changed in \"%s\"",
+			    key, conf.file);
 	return conf.has_postgresql ?
 	    postgres_locate(&(struct postgres){ 0 }, &conf, errmsg) :
 	    0;
@@ -269,7 +267,7 @@ start_proofs_turn(struct services *services)
 	struct start_job *job;
 
 	if (local->leaving || local->stopping || local->removed ||
-	    local_self(local) == 0 || services->leave == NULL)
+	    local_self(local) == 0)
 		return;
 	if ((job = begin(&jobs[0], services, PROOF_START)) != NULL) {
 		const struct reign *reign = state_reign(&local->state);

@@ -5,11 +5,11 @@
 #include "alarm_internal.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "core/shorten.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/json_text.h"
 #include "lib/text_buffer.h"
@@ -110,8 +110,8 @@ void
 alarm_subject(const char *cluster, const json_t *last, const json_t *previous,
     char subject[ALARM_SUBJECT_MAX])
 {
-	json_t *begun = alarm_summary_difference(last, previous);
-	json_t *ended = alarm_summary_difference(previous, last);
+	json_auto_t *begun = alarm_summary_difference(last, previous);
+	json_auto_t *ended = alarm_summary_difference(previous, last);
 	char health[ALARM_SUBJECT_MAX], change[ALARM_SUBJECT_MAX];
 	char whole[5 * ALARM_SUBJECT_MAX], *blank;
 	const char *separator = "", *detail = "";
@@ -143,8 +143,6 @@ alarm_subject(const char *cluster, const json_t *last, const json_t *previous,
 	shorten_copy(subject, ALARM_SUBJECT_MAX, whole);
 	/* A line break would let a warning add headers to a mail. */
 	text_clean(subject);
-	json_decref(begun);
-	json_decref(ended);
 }
 
 /*
@@ -239,9 +237,9 @@ make_body(const char *cluster, const json_t *record, const json_t *input)
 	const json_t *last = json_object_get(record, "last");
 	const json_t *unsent = json_object_get(record, "unsent");
 	const json_t *begun = json_object_get(input, "new");
-	char *text = NULL, when[TIME_TEXT_MAX];
+	SCOPED_FREE char *text = NULL;
+	char when[TIME_TEXT_MAX];
 	struct text_buffer out = { 0 };
-	json_t *body;
 
 	print_state(&out, cluster, last, json_object_get(record, "previous"));
 	print_warnings(&out, "New warnings:", begun, NULL, true);
@@ -263,10 +261,8 @@ make_body(const char *cluster, const json_t *record, const json_t *input)
 	}
 	text_add(&out, "\nReported by %s at %s.\n", json_text(last, "reporter"),
 	    format_time(json_number_of(last, "time_us"), when));
-	body = (text = text_finish(&out, NULL)) != NULL ? control_text(text) :
-							  NULL;
-	free(text);
-	return body;
+	text = text_finish(&out, NULL);
+	return text != NULL ? control_text(text) : NULL;
 }
 
 json_t *

@@ -61,20 +61,19 @@ done(void *job, const char *error)
 		    "could not save or restore the PostgreSQL configuration: "
 		    "%s",
 		    error);
-	else if (r->lines == NULL && !r->is_rejected) {
-		log_info("check", "\"%s\" is valid again and is now in effect",
-		    r->pg.config_file);
-		check_note(r->checker, CHECK_CONF_ERROR, CHECK_NONE, "", "%s",
-		    "");
-	} else if (r->lines == NULL)
+	else if (r->is_rejected)
 		check_note(r->checker, CHECK_CONF_ERROR, CHECK_WARN,
 		    "Correct the error; the change is picked up automatically.",
 		    "PostgreSQL rejected its configuration and was started "
 		    "with the previous one: %.180s",
 		    r->words);
-	else
-		check_note(r->checker, CHECK_CONF_ERROR, CHECK_NONE, "", "%s",
-		    "");
+	else {
+		if (r->lines == NULL)
+			log_info("check",
+			    "\"%s\" is valid again and is now in effect",
+			    r->pg.config_file);
+		r->checker->notes[CHECK_CONF_ERROR].level = CHECK_NONE;
+	}
 	free(r->lines);
 }
 

@@ -156,7 +156,7 @@ json_t *
 check_answer(struct checker *checker, const struct check_facts *facts,
     int64_t received_us)
 {
-	struct check_finding findings[CHECK_COUNT];
+	struct check_finding findings[CHECK_COUNT] = { 0 };
 	struct check_finding *server = &findings[CHECK_SERVER];
 	const struct state *state = &checker->local->state;
 	const struct member *self = state_member(state,
@@ -165,7 +165,6 @@ check_answer(struct checker *checker, const struct check_facts *facts,
 	json_t *data, *virtual_ip;
 
 	checker->calls->report(checker->calls->arg, &report);
-	memset(findings, 0, sizeof(findings));
 	check_judge(facts, findings);
 	if (server->level == CHECK_FAIL && report.message[0] != '\0')
 		shorten_format(server->text, sizeof(server->text),
@@ -321,19 +320,17 @@ take_answer(struct member_check *asked, json_t *line)
 static void
 spread_unreached(struct round *round, const struct member_check *from)
 {
-	char asker[NAME_MAX_LEN + 1];
 	struct check_member *m;
 	const json_t *one;
 	size_t i;
 
-	memcpy(asker, from->member.name, sizeof(asker));
 	json_array_foreach(json_object_get(from->data, "unreached"), i, one) {
 		for (unsigned j = 0; j < round->count; j++) {
 			m = &round->asked[j].member;
 			if (strcmp(m->name, json_text(one, "node")) != 0)
 				continue;
 			text_join(m->unreached_from, sizeof(m->unreached_from),
-			    ", ", "%s", asker);
+			    ", ", "%s", from->member.name);
 			snprintf(m->port_answer, sizeof(m->port_answer), "%s",
 			    json_text(one, "answer"));
 		}
@@ -372,7 +369,7 @@ check_count(const json_t *checks, int counts[CHECK_FAIL + 1])
 static json_t *
 node_json(struct member_check *asked)
 {
-	struct check_finding findings[CHECK_COUNT];
+	struct check_finding findings[CHECK_COUNT] = { 0 };
 	int counts[CHECK_FAIL + 1] = { 0 };
 	const json_t *ip = json_object_get(asked->data, "virtual_ip");
 	json_t *overrides = json_object_get(asked->data, "overrides");
@@ -380,7 +377,6 @@ node_json(struct member_check *asked)
 	json_t *checks, *check;
 	size_t i;
 
-	memset(findings, 0, sizeof(findings));
 	check_judge_member(&asked->member, findings);
 	if (json_flag(asked->data, "archive_pending") &&
 	    findings[CHECK_ARCHIVES].level == CHECK_WARN)
@@ -429,7 +425,7 @@ collect_slots(struct round *round)
 static void
 round_end(struct round *round)
 {
-	json_t *nodes = json_array();
+	json_auto_t *nodes = json_array();
 	unsigned i;
 
 	compare(round);

@@ -131,12 +131,11 @@ trial_done(void *job, const char *error)
 static void
 list_servers(struct tls_trial *trial, const struct state *state)
 {
-	json_t *servers = tls_servers_json(state);
+	json_auto_t *servers = tls_servers_json(state);
 	struct tls_server *server;
 	unsigned i;
 
 	tls_servers_from_json(&trial->servers, servers);
-	json_decref(servers);
 	for (i = 0; i < trial->servers.count; i++) {
 		server = &trial->servers.each[i];
 		server->must_answer = trial->purpose == TLS_CHANGE &&

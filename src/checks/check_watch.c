@@ -202,7 +202,7 @@ copies_slots(const struct checker *checker)
 
 void
 check_watch_slots(struct checker *checker, const json_t *primary,
-    const json_t *left)
+    json_t *left)
 {
 	const struct reign *reign = state_reign(&checker->local->state);
 
@@ -226,8 +226,8 @@ round_done(void *arg, json_t *nodes)
 {
 	struct checker *checker = arg;
 
+	(void)nodes;
 	checker->rounds->asking = false;
-	json_decref(nodes);
 }
 
 /*

@@ -14,6 +14,8 @@
 #include "checks/check.h"
 #include "core/texts.h"
 #include "execute/server.h"
+#include "checks/check.h"
+#include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -32,7 +34,7 @@ replace(json_t **to, json_t *with)
 
 void
 other_slots_update(struct other_slots *slots, uint64_t epoch,
-    const json_t *primary, const json_t *left, bool fresh)
+    const json_t *primary, json_t *left, bool fresh)
 {
 	const char *name;
 	json_t *value;
@@ -55,15 +57,10 @@ other_slots_update(struct other_slots *slots, uint64_t epoch,
 	 * Missing slots are recreated only on a recently promoted primary.
 	 * Later on, an operator may have dropped a slot on purpose.
 	 */
-	for (void *at = json_object_iter((json_t *)(uintptr_t)left);
-	     at != NULL && fresh;
-	     at = json_object_iter_next((json_t *)(uintptr_t)left, at)) {
-		name = json_object_iter_key(at);
-		if (json_object_get(slots->existing, name) == NULL &&
+	json_object_foreach(left, name, value)
+		if (fresh && json_object_get(slots->existing, name) == NULL &&
 		    json_object_get(slots->gone, name) == NULL)
-			json_object_set(slots->wanted, name,
-			    json_object_iter_value(at));
-	}
+			json_object_set(slots->wanted, name, value);
 }
 
 json_t *
@@ -215,20 +212,18 @@ followed(void *arg, const char *error, int row_count, int column_count,
  * and failoverd's own slots.
  */
 static void
-put_names(const json_t *object, char *names, char *lsns, size_t size)
+put_names(json_t *object, char *names, char *lsns, size_t size)
 {
 	size_t n = (size_t)snprintf(names, size, "{"), l = 1;
-	json_t *all = (json_t *)(uintptr_t)object;
-	const char *name, *text;
+	const char *name;
+	json_t *value;
 	lsn_t lsn;
-	void *at;
 
 	if (lsns != NULL)
 		snprintf(lsns, size, "{");
-	for (at = json_object_iter(all); at != NULL;
-	     at = json_object_iter_next(all, at)) {
-		name = json_object_iter_key(at);
-		text = json_string_value(json_object_iter_value(at));
+	json_object_foreach(object, name, value) {
+		const char *text = json_string_value(value);
+
 		if (name[strspn(name,
 			"abcdefghijklmnopqrstuvwxyz0123456789_")] != '\0' ||
 		    n + strlen(name) + 3 > size ||
@@ -273,8 +268,9 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
 
 	if (!facts->has_data || !facts->server_answered ||
 	    !facts->files_known || server->probe == NULL ||
-	    !is_managed(server) || (f = calloc(1, sizeof(*f))) == NULL)
+	    !is_managed(server))
 		return;
+	f = allocate(sizeof(*f));
 	f->local = server->local;
 	/*
 	 * On the primary every slot is recorded.  A standby keeps only the

@@ -22,6 +22,7 @@
 #include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/directory.h"
+#include "lib/fail.h"
 #include "lib/log.h"
 #include "lib/path.h"
 #include "membership/forming.h"
@@ -49,38 +50,31 @@ struct control {
 
 struct line_write {
 	uv_write_t req;
-	char *text;
+	char text[];
 };
 
 static void
 line_written(uv_write_t *req, int status)
 {
-	struct line_write *w = (struct line_write *)req;
-
 	(void)status;
-	free(w->text);
-	free(w);
+	free(req);
 }
 
 static void
 write_pipe(struct request *r, const char *text)
 {
-	struct line_write *w = malloc(sizeof(*w));
 	size_t len = strlen(text);
+	struct line_write *w = malloc(sizeof(*w) + len + 1);
 	uv_buf_t buf;
 
-	if (w == NULL || (w->text = malloc(len + 1)) == NULL) {
-		free(w);
+	if (w == NULL)
 		return;
-	}
 	memcpy(w->text, text, len);
 	w->text[len] = '\n';
 	buf = uv_buf_init(w->text, (unsigned)(len + 1));
 	if (uv_write(&w->req, (uv_stream_t *)&r->pipe, &buf, 1,
-	    line_written) != 0) {
-		free(w->text);
+	    line_written) != 0)
 		free(w);
-	}
 }
 
 /* As the frame of that kind; -1: it does not fit, or nobody is there. */
@@ -90,9 +84,8 @@ send_text(struct local *local, const char *node, uint8_t type, uint32_t id,
 {
 	const struct wire_control control = { .id = id, .last = last,
 	    .text = (const uint8_t *)text, .len = strlen(text) };
-	uint8_t *memory = malloc(FRAME_MAX);
+	SCOPED_FREE uint8_t *memory = malloc(FRAME_MAX);
 	struct buf buf;
-	int sent = -1;
 
 	if (memory == NULL)
 		return -1;
@@ -101,11 +94,8 @@ send_text(struct local *local, const char *node, uint8_t type, uint32_t id,
 		wire_put_control(&buf, &control);
 	else
 		wire_put_control_reply(&buf, &control);
-	if (!buf.failed)
-		sent = local->world->send(local->world, node, type, buf.data,
-		    buf.len);
-	free(memory);
-	return sent;
+	return buf.failed ? -1 :
+	    local->world->send(local->world, node, type, buf.data, buf.len);
 }
 
 static void
@@ -288,20 +278,12 @@ request_release(struct request *r)
 static int
 send_request(struct request *r, const char *node)
 {
-	json_t *line;
-	char *text;
-	int sent = -1;
+	json_auto_t *line = agent_request(r->cmd, json_incref(r->args));
+	SCOPED_FREE char *text = json_dumps(line, JSON_COMPACT);
 
-	line = agent_request(r->cmd, json_incref(r->args));
-	text = json_dumps(line, JSON_COMPACT);
-	json_decref(line);
-	if (text != NULL) {
-		r->forward_id = ++r->control->next_id;
-		sent = send_text(r->local, node, FRAME_CONTROL, r->forward_id,
-		    false, text);
-	}
-	free(text);
-	if (sent != 0) {
+	r->forward_id = ++r->control->next_id;
+	if (text == NULL || send_text(r->local, node, FRAME_CONTROL,
+	    r->forward_id, false, text) != 0) {
 		r->forward_id = 0;
 		return -1;
 	}
@@ -374,8 +356,8 @@ static void
 take_reply(struct control *control, const char *node,
     const struct wire_control *reply)
 {
+	json_auto_t *line = NULL;
 	struct request *r;
-	json_t *line;
 
 	for (r = control->requests; r != NULL; r = r->next)
 		if (r->forward_id == reply->id &&
@@ -388,11 +370,8 @@ take_reply(struct control *control, const char *node,
 		return;
 	if (!reply->last) {	/* it is still at it */
 		r->forwarded_at = r->local->now;
-		if (r->answer == NULL && json_is_string(json_object_get(line,
-		    "text")))
-			request_progress(r, json_string_value(json_object_get(
-			    line, "text")));
-		json_decref(line);
+		if (r->answer == NULL)
+			request_progress(r, json_text(line, "text"));
 		return;
 	}
 	r->forward_id = 0;
@@ -400,17 +379,16 @@ take_reply(struct control *control, const char *node,
 		give_answer(r, line);
 	else
 		control_forward_answered(r, line);
-	json_decref(line);
 }
 
 static void
 take_request(struct control *control, const char *node,
     const struct wire_control *request)
 {
+	json_auto_t *line = json_loadb((const char *)request->text,
+	    request->len, 0, NULL);
 	struct request *r;
-	json_t *line;
 
-	line = json_loadb((const char *)request->text, request->len, 0, NULL);
 	if (line == NULL)
 		return;
 	r = allocate(sizeof(*r));
@@ -420,7 +398,6 @@ take_request(struct control *control, const char *node,
 	r->closed = true;
 	snprintf(r->remote_node, sizeof(r->remote_node), "%s", node);
 	control_dispatch(r, line);
-	json_decref(line);
 }
 
 struct request *
@@ -530,8 +507,6 @@ control_link_down(struct control *control, const char *node)
 {
 	struct request *r;
 
-	if (control == NULL)
-		return;
 	/* Each may end others, too: those that asked for it. */
 	while ((r = find_forwarded(control, node)) != NULL)
 		forward_failed(r);
@@ -619,14 +594,13 @@ is_permitted(struct local *local, uv_pipe_t *pipe)
 static void
 take_line(struct request *r, const char *text, size_t len)
 {
-	json_t *line = json_loadb(text, len, 0, NULL);
+	json_auto_t *line = json_loadb(text, len, 0, NULL);
 
-	if (line == NULL || !json_is_object(line))
+	if (!json_is_object(line))
 		request_result(r, EXIT_USAGE_ERROR,
 		    "the request is not a single JSON object", NULL, NULL);
 	else
 		control_dispatch(r, line);
-	json_decref(line);
 }
 
 static void
@@ -732,13 +706,13 @@ admit_group(const char *path, const char *name)
 static int
 open_socket(struct control *control, char *errmsg)
 {
-	const struct control_parts *parts = &control->parts;
-	const char *group = parts->local->conf.control_group;
+	const struct local *local = control->parts.local;
+	const char *group = local->conf.control_group;
 	int rc;
 
 	/* The lock of the state directory says that no other agent lives. */
 	unlink(control->path);
-	uv_pipe_init(parts->local->loop, &control->server, 0);
+	uv_pipe_init(local->loop, &control->server, 0);
 	control->server.data = control;
 	rc = uv_pipe_bind(&control->server, control->path);
 	if (rc == 0)
@@ -747,11 +721,9 @@ open_socket(struct control *control, char *errmsg)
 	if (rc == 0 && (group[0] != '\0' ? admit_group(control->path, group) :
 	    chmod(control->path, 0600)) != 0)
 		rc = -1;
-	if (rc != 0) {
-		snprintf(errmsg, ERRMSG_MAX, "could not listen on \"%s\": %s",
+	if (rc != 0)
+		return fail(errmsg, "could not listen on \"%s\": %s",
 		    control->path, uv_strerror(rc));
-		return -1;
-	}
 	return 0;
 }
 
@@ -818,8 +790,6 @@ control_start(const struct control_parts *parts, char *errmsg)
 void
 control_stop(struct control *control)
 {
-	if (control == NULL)
-		return;
 	control->has_socket = false;
 	unlink(control->path);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "control_internal.h"
+#include "core/texts.h"
 #include "lib/log.h"
 #include "membership/versions.h"
 #include "status/status.h"
@@ -32,9 +33,7 @@ static const struct {
 const char *
 control_command(unsigned number)
 {
-	return number < sizeof(commands) / sizeof(commands[0]) ?
-	    commands[number].cmd :
-	    NULL;
+	return number < COUNT_OF(commands) ? commands[number].cmd : NULL;
 }
 
 /*
@@ -89,7 +88,7 @@ find_command(const char *cmd)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
+	for (i = 0; i < COUNT_OF(commands); i++)
 		if (strcmp(commands[i].cmd, cmd) == 0)
 			break;
 	return i;
@@ -299,9 +298,9 @@ request_refuses_mixed_versions(struct request *r)
 void
 control_dispatch(struct request *r, json_t *line)
 {
-	const char *cmd = json_string_value(json_object_get(line, "cmd"));
+	const char *cmd = json_text(line, "cmd");
+	const size_t i = find_command(cmd);
 	json_t *args = json_object_get(line, "args");
-	size_t i;
 
 	r->args = json_is_object(args) ? json_incref(args) : json_object();
 	if (json_number_of(line, "v") != CONTROL_VERSION) {
@@ -310,10 +309,7 @@ control_dispatch(struct request *r, json_t *line)
 		    "protocol");
 		return;
 	}
-	if (cmd == NULL)
-		cmd = "";
-	i = find_command(cmd);
-	if (i == sizeof(commands) / sizeof(commands[0])) {
+	if (i == COUNT_OF(commands)) {
 		request_answer(r, EXIT_USAGE_ERROR, NULL,
 		    "this agent does not know the command \"%.40s\"", cmd);
 		return;

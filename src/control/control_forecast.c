@@ -6,12 +6,12 @@
  */
 #include "control_forecast.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "core/shorten.h"
 #include "core/sites.h"
 #include "lib/log.h"
+#include "lib/path.h"
 
 #define POLL_MS 100
 /* The votes move one at a time, a little more than a lease apart. */
@@ -48,11 +48,9 @@ has_unapplied_entries(const struct request *r)
 static void
 refuse(struct request *r, const struct consequence *consequence)
 {
-	char hint[ERRMSG_MAX];
-
-	snprintf(hint, sizeof(hint), "%s To go on regardless, add --force.",
-	    harms[consequence->harm].remedy);
-	request_result(r, EXIT_REFUSED, consequence->text, hint,
+	request_result(r, EXIT_REFUSED, consequence->text,
+	    PATH_FORMAT("%s To go on regardless, add --force.",
+		harms[consequence->harm].remedy),
 	    json_pack("{s:s}", "harm", harms[consequence->harm].name));
 }
 
@@ -61,7 +59,6 @@ request_may_change(struct request *r, const struct change *change)
 {
 	struct consequence consequence;
 	struct decide_input input;
-	char line[ERRMSG_MAX];
 
 	if (has_unapplied_entries(r)) {
 		request_wait(r, request_run);
@@ -86,8 +83,7 @@ request_may_change(struct request *r, const struct change *change)
 		return true;
 	if (!request_flag_arg(r, "dry_run"))
 		log_info("control", "%s: %s", r->cmd, consequence.text);
-	snprintf(line, sizeof(line), "WARNING: %s.", consequence.text);
-	request_notice(r, line);
+	request_notice(r, PATH_FORMAT("WARNING: %s.", consequence.text));
 	return true;
 }
 

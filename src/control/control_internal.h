@@ -140,8 +140,7 @@ bool	request_answer(struct request *r, int exit_status, const char *hint,
 #define request_done(r, ...)	request_answer(r, EXIT_DONE, __VA_ARGS__)
 #define request_refuse(r, ...)	request_answer(r, EXIT_REFUSED, __VA_ARGS__)
 #define request_refuse_verdict(r, verdict)				\
-	request_refuse(r, (verdict)->hint[0] != '\0' ? (verdict)->hint : NULL, \
-	    "%s", (verdict)->text)
+	request_refuse(r, (verdict)->hint, "%s", (verdict)->text)
 #define request_fail(r, ...)	request_answer(r, EXIT_BEGUN_FAILED, __VA_ARGS__)
 /* Sets the data of those four, and takes it over. */
 void	request_set_data(struct request *r, json_t *data);

@@ -62,7 +62,6 @@ follow_job(struct request *r)
 {
 	const struct job *job = followed_job(r);
 	char text[JOB_TEXT_MAX + 1], *hint;
-	json_t *data;
 
 	if (job == NULL) {
 		if (request_has_waited(r, 5000))
@@ -82,13 +81,12 @@ follow_job(struct request *r)
 	}
 	if (awaits_votes(r, job))
 		return;
-	data = json_pack("{s:i}", "job", (int)job->id);
 	request_result(r,
 	    job->status == JOB_DONE ? EXIT_DONE :
 		job->kind == JOB_CLONE && job->member_id == 0 ?
 				      EXIT_REFUSED :
 				      EXIT_BEGUN_FAILED,
-	    text, hint, data);
+	    text, hint, json_pack("{s:i}", "job", (int)job->id));
 }
 
 /* Other jobs may have started since, so a clone is known by its node. */

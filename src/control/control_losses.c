@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include "control_internal.h"
+#include "lib/allocate.h"
 #include "lib/log.h"
+#include "lib/text_buffer.h"
 #include "postgres/postgres_inventory.h"
 #include "postgres/probe.h"
 
@@ -197,21 +199,17 @@ request_awaits_losses(struct request *r, enum losses_method method,
 void
 request_answer_dry_run(struct request *r, const char *text, json_t *data)
 {
-	json_t *all = control_text(text), *longer, *message;
+	struct text_buffer out = { 0 };
+	SCOPED_FREE char *all = NULL;
+	const json_t *message;
 	size_t i;
 
+	text_add(&out, "%s", text);
 	json_array_foreach(json_object_get(r->losses.report, "messages"), i,
-	    message) {
-		longer = json_sprintf("%s\n%s", json_string_value(all),
-		    json_string_value(message));
-		if (longer == NULL)
-			break;
-		json_decref(all);
-		all = longer;
-	}
-	request_result(r, EXIT_DONE,
-	    all != NULL ? json_string_value(all) : text, NULL, data);
-	json_decref(all);
+	    message)
+		text_add(&out, "\n%s", json_string_value(message));
+	all = text_finish(&out, NULL);
+	request_result(r, EXIT_DONE, all != NULL ? all : text, NULL, data);
 }
 
 void

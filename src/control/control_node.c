@@ -11,6 +11,7 @@
 #include "control_internal.h"
 #include "core/typed.h"
 #include "lib/log.h"
+#include "lib/path.h"
 #include "lib/version.h"
 
 /* The other agent's words, or that there are none. */
@@ -53,9 +54,9 @@ request_is_for_another(struct request *r)
 void
 control_ping(struct request *r)
 {
-	const char *failure;
+	const char *failure =
+	    r->parts->calls->replace_failure(r->parts->calls->arg);
 
-	failure = r->parts->calls->replace_failure(r->parts->calls->arg);
 	request_data(r,
 	    json_pack("{s:s,s:s,s:i,s:b,s:s,s:s?,s:I,s:o}", "node",
 		r->local->conf.node, "cluster", r->local->conf.cluster, "pid",
@@ -75,13 +76,11 @@ control_agent_restart(struct request *r)
 {
 	const struct control_calls *calls = r->parts->calls;
 
-	if (r->local->leaving || !calls->replace(calls->arg)) {
-		request_result(r, EXIT_REFUSED, r->local->leaving ?
-		    "this agent is shutting down"
-		    : "this agent is starting", NULL,
-		    NULL);
+	if (r->local->leaving) {
+		request_refuse(r, NULL, "this agent is shutting down");
 		return;
 	}
+	calls->replace(calls->arg);
 	request_done(r, NULL, "the agent of %s is being restarted",
 	    r->local->conf.node);
 }
@@ -89,24 +88,19 @@ control_agent_restart(struct request *r)
 static void
 refuse_to_set(struct request *r, const char *key, const char *value)
 {
-	char text[ERRMSG_MAX], hint[ERRMSG_MAX], word[512], pasted[700];
+	char pasted[700];
 
-	if (setting_named(key) != NULL) {
-		snprintf(text, sizeof(text), "\"%.64s\" is a cluster-wide "
-		    "setting", key);
-		snprintf(word, sizeof(word), "%.64s=%.400s", key, value);
-		snprintf(hint, sizeof(hint), "To change it, run: failoverctl "
-		    "config set %s", typed_quote(word, pasted,
-		    sizeof(pasted)));
-	} else {
-		snprintf(text, sizeof(text), "\"%.64s\" cannot be set while "
-		    "the agent is running; only log_level and node tags can",
-		    key);
-		snprintf(hint, sizeof(hint), "Run failoverctl set --help to "
-		    "list the tags. Change anything else in the node's "
-		    "failoverd.conf, then run failoverctl agent-restart.");
-	}
-	request_refuse(r, hint, "%s", text);
+	if (setting_named(key) != NULL)
+		request_refuse(r, PATH_FORMAT("To change it, run: failoverctl "
+		    "config set %s", typed_quote(PATH_FORMAT("%.64s=%.400s",
+		    key, value), pasted, sizeof(pasted))),
+		    "\"%.64s\" is a cluster-wide setting", key);
+	else
+		request_refuse(r, "Run failoverctl set --help to list the "
+		    "tags. Change anything else in the node's failoverd.conf, "
+		    "then run failoverctl agent-restart.",
+		    "\"%.64s\" cannot be set while the agent is running; only "
+		    "log_level and node tags can", key);
 }
 
 void

@@ -7,11 +7,11 @@
 #include "losses.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "core/mutant.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/json_text.h"
 #include "lib/text_buffer.h"
 
@@ -247,7 +247,7 @@ static void
 report_kind(json_t *report, const struct item_kind *kind, bool kept,
     json_t *items, json_int_t omitted)
 {
-	char *text = NULL;
+	SCOPED_FREE char *text = NULL;
 	struct text_buffer out = { 0 };
 
 	json_array_extend(json_object_get(report, kept ? "kept" : "lost"),
@@ -265,7 +265,6 @@ report_kind(json_t *report, const struct item_kind *kind, bool kept,
 	print_items(&out, items, omitted);
 	if ((text = text_finish(&out, NULL)) != NULL)
 		add_message(report, json_message(text));
-	free(text);
 }
 
 static void

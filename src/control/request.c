@@ -2,7 +2,6 @@
  * request.c - helpers that many commands share: reading a request's arguments,
  * finding its members, and answering it.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "control_internal.h"
@@ -10,6 +9,7 @@
 #include "core/primary_health.h"
 #include "core/shorten.h"
 #include "host/service.h"
+#include "lib/allocate.h"
 #include "lib/path.h"
 #include "lib/text_buffer.h"
 #include "membership/forming.h"
@@ -110,7 +110,7 @@ request_planned(struct request *r, const char *plan, json_t *data)
 {
 	const size_t len = strlen(plan);
 	struct text_buffer out = { 0 };
-	char *text;
+	SCOPED_FREE char *text = NULL;
 
 	text_add(&out, "%s", plan);
 	if (!request_flag_arg(r, "preview"))
@@ -118,7 +118,6 @@ request_planned(struct request *r, const char *plan, json_t *data)
 		    len > 0 && plan[len - 1] != '\n' ? "; " : "");
 	text = text_finish(&out, NULL);
 	request_result(r, EXIT_DONE, text != NULL ? text : plan, NULL, data);
-	free(text);
 }
 
 void

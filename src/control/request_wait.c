@@ -6,6 +6,8 @@
 
 #include "control_internal.h"
 #include "core/shorten.h"
+#include "core/texts.h"
+#include "lib/path.h"
 
 #define PROPOSAL_TRIES 5
 #define RECONNECT_MS   3000
@@ -54,16 +56,14 @@ request_awaits_restart(struct request *r)
 {
 	const struct job *job = state_running_job(&r->local->state,
 	    JOB_RESTART);
-	char text[ERRMSG_MAX];
 
 	/* A command that outwaited a failover would act on another primary. */
 	if (job == NULL || job->primary != RESTART_STUCK ||
 	    !request_primary_is_healthy(r) || !request_retries(r, RESTART_MS))
 		return false;
-	snprintf(text, sizeof(text),
-	    "waiting for the automatic restart of %s (job %u)", job->name,
-	    job->id);
-	request_progress(r, text);
+	request_progress(r,
+	    PATH_FORMAT("waiting for the automatic restart of %s (job %u)",
+		job->name, job->id));
 	return true;
 }
 
@@ -175,7 +175,7 @@ request_follows(struct request *r, json_t *data)
 	if (r->remote_node[0] != '\0' ||
 	    json_is_false(json_object_get(r->args, "wait")))
 		return false;
-	for (size_t i = 0; i < sizeof(followers) / sizeof(followers[0]); i++) {
+	for (size_t i = 0; i < COUNT_OF(followers); i++) {
 		const json_t *value = json_object_get(data, followers[i].key);
 
 		if (value != NULL && json_typeof(value) == followers[i].type) {
@@ -221,12 +221,10 @@ request_ask(struct request *r, const char *node, const char *cmd, json_t *args)
 	}
 	if (r->answers == NULL)
 		r->answers = json_object();
-	if (request_answers(r, cmd) == NULL)
-		json_object_set_new(r->answers, cmd, json_object());
 	line = json_pack("{s:s,s:i,s:s}", "type", "awaited", "exit",
 	    EXIT_CANNOT_TELL, "text", "the agent is not responding");
 	control_ask_into(r->control, node, cmd, args, line);
-	json_object_set_new(request_answers(r, cmd), node, line);
+	json_object_set_new(json_child(r->answers, cmd), node, line);
 	return true;
 }
 

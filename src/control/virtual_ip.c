@@ -236,11 +236,10 @@ control_virtual_ip(struct request *r)
 		request_result(r, EXIT_BAD_CONFIG, errmsg, NULL, NULL);
 	} else if (service_runs(ip, r->local->now) &&
 	    strcmp(ip->report.address, address.text) != 0) {
-		fail(errmsg,
+		request_refuse(r, NULL,
 		    "this node already serves the virtual IP %s; disable that "
 		    "service first",
 		    ip->report.address);
-		request_refuse(r, NULL, "%s", errmsg);
 	} else if (request_flag_arg(r, "starting")) {
 		request_data(r, json_object());
 	} else {

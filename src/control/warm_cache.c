@@ -7,11 +7,11 @@
  */
 #include "warm_cache.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "control_internal.h"
 #include "core/shorten.h"
+#include "lib/allocate.h"
 #include "lib/json_fields.h"
 #include "lib/log.h"
 #include "lib/stop_point.h"
@@ -61,13 +61,12 @@ static void
 call_done(struct request *r)
 {
 	const struct cache_call *call = r->memory;
-	char *list = call->list;
+	SCOPED_FREE char *list = call->list;
 
 	if (list == NULL)
 		request_fail(r, NULL, "%s", call->errmsg);
 	else
 		request_data(r, MESSAGE_JSON_OF(cache_message, .list = list));
-	free(list);
 }
 
 void
@@ -88,20 +87,13 @@ control_cache(struct request *r)
 	request_in_worker(r, WORKERS_INSPECT, call_run, call_done);
 }
 
-static void
-ignore_answer(void *arg, json_t *line)
-{
-	(void)arg;
-	(void)line;
-}
-
 void
 request_stop_warming(const struct request *r)
 {
 	if (r->forward_id != 0)
-		control_ask_node(r->control, r->forwarded_to, "cache-stop",
+		node_ask(&r->membership->asker, r->forwarded_to, "cache-stop",
 		    MESSAGE_JSON_OF(cache_stop, .forward_id = r->forward_id),
-		    ignore_answer, NULL);
+		    NULL, NULL);
 }
 
 /* ---- on the coordinator ---- */

@@ -18,7 +18,6 @@
 #include "core/sites.h"
 #include "core/tags.h"
 
-#define COMMAND_MAX (NAME_MAX_LEN + 64)
 /* A start is slow after this long without a primary, or beside a healthy one. */
 #define START_MS	 60000
 #define STANDBY_START_MS 600000
@@ -109,23 +108,23 @@ advise_lifting(struct assessment *s, const struct decide_input *real,
 	const struct hearing *hearing = view_of(s->view, member->id);
 	struct state *lifted = &real->scratch->state;
 	struct decide_input input = *real;
-	char command[COMMAND_MAX];
+	const char *verb = "failover", *option = "--dry-run", *obstacle;
 
-	if (member->maintenance_us != 0)
-		snprintf(command, sizeof(command),
-		    "failoverctl maintenance %s off", member->name);
-	else if (member->no_failover)
-		snprintf(command, sizeof(command),
-		    "failoverctl set %s no_failover=off", member->name);
-	else if (member->apply_delay_ms != 0)
-		snprintf(command, sizeof(command),
-		    "failoverctl failover %s --dry-run", member->name);
+	if (member->maintenance_us != 0) {
+		verb = "maintenance";
+		option = "off";
+		obstacle = "in maintenance";
+	} else if (member->no_failover) {
+		verb = "set";
+		option = "no_failover=off";
+		obstacle = "tagged no_failover";
+	} else if (member->apply_delay_ms != 0)
+		obstacle = "a delayed standby";
 	else if (hearing != NULL &&
-	    collation_bars_promotion(s->state, member->id, &hearing->report))
-		snprintf(command, sizeof(command),
-		    "failoverctl failover %s --reindex-later --dry-run",
-		    member->name);
-	else
+	    collation_bars_promotion(s->state, member->id, &hearing->report)) {
+		option = "--reindex-later --dry-run";
+		obstacle = "of another collation version";
+	} else
 		return false;
 	*lifted = *s->state;
 	lifted->members[at].maintenance_us = 0;
@@ -135,14 +134,10 @@ advise_lifting(struct assessment *s, const struct decide_input *real,
 		return false;
 	status_add(s,
 	    (struct warning){ .id = FINDING_takeover_barred,
-		.command = command,
+		.command = FAILOVERCTL("%s %s %s", verb, member->name, option),
 		.topic = member->name },
 	    "%s could take over%s, but it is %s", member->name,
-	    lossy ? " if a loss of data were accepted" : "",
-	    member->maintenance_us != 0	    ? "in maintenance" :
-		member->no_failover	    ? "tagged no_failover" :
-		member->apply_delay_ms != 0 ? "a delayed standby" :
-					      "of another collation version");
+	    lossy ? " if a loss of data were accepted" : "", obstacle);
 	return true;
 }
 
@@ -255,23 +250,22 @@ advise_promotion(struct assessment *s)
 
 /* ---- too few synchronous standbys ---- */
 
+#define IS_NEEDED "%s is needed as a synchronous standby, but it is "
+
 /* Returns false if no mark of the operator keeps the standby from the list. */
 static bool
 advise_listing(struct assessment *s, const struct member *member)
 {
-	char command[COMMAND_MAX];
-
 	if (member->maintenance_us != 0)
-		snprintf(command, sizeof(command),
-		    "failoverctl maintenance %s off", member->name);
+		status_warn_run(s, FINDING_sync_too_few,
+		    FAILOVERCTL("maintenance %s off", member->name),
+		    IS_NEEDED "in maintenance", member->name);
 	else if (member->no_sync && member->apply_delay_ms == 0)
-		snprintf(command, sizeof(command),
-		    "failoverctl set %s no_sync=off", member->name);
+		status_warn_run(s, FINDING_sync_too_few,
+		    FAILOVERCTL("set %s no_sync=off", member->name),
+		    IS_NEEDED "tagged no_sync", member->name);
 	else
 		return false;
-	status_warn_run(s, FINDING_sync_too_few, command,
-	    "%s is needed as a synchronous standby, but it is %s", member->name,
-	    member->maintenance_us != 0 ? "in maintenance" : "tagged no_sync");
 	return true;
 }
 

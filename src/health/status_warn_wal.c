@@ -6,10 +6,8 @@
 
 static void
 warn_of_conflict(struct assessment *s, const struct member *member,
-    const struct report_wal_state *wal)
+    const struct report_wal_state *wal, bool has_primary)
 {
-	const bool has_primary = state_phase(s->state) == REIGN_OPEN &&
-	    member->id != s->reign->primary_id;
 	char end[LSN_TEXT_MAX];
 
 	lsn_format(wal->end, end);
@@ -31,10 +29,8 @@ warn_of_conflict(struct assessment *s, const struct member *member,
 
 static void
 warn_of_going_back(struct assessment *s, const struct member *member,
-    const struct report_wal_state *wal)
+    const struct report_wal_state *wal, bool has_primary)
 {
-	const bool has_primary = state_phase(s->state) == REIGN_OPEN &&
-	    member->id != s->reign->primary_id;
 	char end[LSN_TEXT_MAX], expected[LSN_TEXT_MAX];
 
 	status_warn_run(s, FINDING_wal_went_back,
@@ -53,10 +49,12 @@ status_warn_of_wal(struct assessment *s, const struct member *member,
     const struct report *report)
 {
 	const struct report_wal_state *wal = &report->more.wal_state;
+	const bool has_primary = state_phase(s->state) == REIGN_OPEN &&
+	    member->id != s->reign->primary_id;
 
 	if (wal->fault == WAL_FAULT_CONFLICT)
-		warn_of_conflict(s, member, wal);
+		warn_of_conflict(s, member, wal, has_primary);
 	else if (wal->fault == WAL_FAULT_WENT_BACK)
-		warn_of_going_back(s, member, wal);
+		warn_of_going_back(s, member, wal, has_primary);
 	return wal->fault == WAL_FAULT_CONFLICT;
 }

@@ -21,16 +21,13 @@ int64_t
 outage_restored_us(const struct state *state, uint64_t from_epoch,
     uint64_t to_epoch)
 {
-	json_t *plan;
-	int64_t at_us;
+	json_auto_t *plan = NULL;
 
 	if (state->restore.epoch <= from_epoch ||
 	    state->restore.epoch > to_epoch)
 		return 0;
 	plan = json_loads(state->restore.plan, 0, NULL);
-	at_us = restore_plan_read(plan).at_us;
-	json_decref(plan);
-	return at_us;
+	return restore_plan_read(plan).at_us;
 }
 
 static void

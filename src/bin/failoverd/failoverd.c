@@ -99,6 +99,13 @@ find_program(const char *installed, const char *name, char *path, size_t size)
 
 /* ---- the configuration ---- */
 
+static int
+refuse_to_start(const char *errmsg)
+{
+	fprintf(stderr, "failoverd: %s\n", errmsg);
+	return EXIT_BAD_CONFIG;
+}
+
 static void
 warn_at_start(const char *text)
 {
@@ -306,12 +313,10 @@ run(const struct conf *conf, char **argv)
 	char errmsg[ERRMSG_MAX];
 	uv_loop_t *loop = uv_default_loop();
 
-	if (services_start(&services, conf, loop, errmsg) != 0) {
-		fprintf(stderr, "failoverd: %s\n", errmsg);
-		return EXIT_BAD_CONFIG;
-	}
+	if (services_start(&services, conf, loop, errmsg) != 0)
+		return refuse_to_start(errmsg);
 	services.leave = leave_new(&services, &services.agent, argv);
-	if (services.leave == NULL || watch_signals(loop) != 0) {
+	if (watch_signals(loop) != 0) {
 		fprintf(stderr, "failoverd: could not install signal "
 		    "handlers\n");
 		return EXIT_FAILURE;
@@ -387,20 +392,16 @@ main(int argc, char **argv)
 	if (services_load_conf(&conf, conf_default_path(file), warn_at_start,
 	    errmsg) != 0 ||
 	    (!print && (command_line_check(errmsg) != 0 ||
-	    check_input(&conf, check, errmsg) != 0))) {
-		fprintf(stderr, "failoverd: %s\n", errmsg);
-		return EXIT_BAD_CONFIG;
-	}
+	    check_input(&conf, check, errmsg) != 0)))
+		return refuse_to_start(errmsg);
 	if (print) {
 		conf_print(&conf, stdout);
 		return 0;
 	}
 	/* Also what an agent asks before it lets this program replace it. */
 	if (check && (directories_check(&conf, directories_user(&conf), false,
-	    errmsg) != 0 || (here = conf_check_here(&conf, errmsg)) < 0)) {
-		fprintf(stderr, "failoverd: %s\n", errmsg);
-		return EXIT_BAD_CONFIG;
-	}
+	    errmsg) != 0 || (here = conf_check_here(&conf, errmsg)) < 0))
+		return refuse_to_start(errmsg);
 	if (check) {
 		if (here > 0)
 			warn_at_start(errmsg);
@@ -420,10 +421,8 @@ main(int argc, char **argv)
 	if ((conf.has_join_secret && !node_has_certificate(&conf) &&
 	    (first_data_check_volume(&conf, errmsg) != 0 ||
 	    node_check(&conf, 0, errmsg) != 0)) ||
-	    directories_check(&conf, geteuid(), true, errmsg) != 0) {
-		fprintf(stderr, "failoverd: %s\n", errmsg);
-		return EXIT_BAD_CONFIG;
-	}
+	    directories_check(&conf, geteuid(), true, errmsg) != 0)
+		return refuse_to_start(errmsg);
 	if (take_lock(&conf) != 0)
 		return EXIT_BAD_CONFIG;
 	reserve_open(conf.state_dir);

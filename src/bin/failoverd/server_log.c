@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -31,11 +32,10 @@
 static struct {
 	char path[PATH_BUFFER_SIZE];
 	off_t copied, freed;
-	pthread_mutex_t lock; /* is held while ending is used */
-	bool ending;
+	atomic_bool ending;
 	bool is_started;
 	pthread_t thread;
-} follower = { .lock = PTHREAD_MUTEX_INITIALIZER };
+} follower;
 
 /* A pipe takes PIPE_BUF bytes at once, so the agent's lines fall in between. */
 static bool
@@ -85,9 +85,7 @@ follow(void *arg)
 		int fd;
 
 		(void)usleep(IDLE_US);
-		pthread_mutex_lock(&follower.lock);
 		ending = follower.ending;
-		pthread_mutex_unlock(&follower.lock);
 		if ((fd = open(follower.path, O_RDWR | O_CLOEXEC)) < 0)
 			continue;
 		if (lseek(fd, 0, SEEK_END) < follower.copied)
@@ -107,9 +105,7 @@ server_log_finish(void)
 
 	if (!follower.is_started)
 		return;
-	pthread_mutex_lock(&follower.lock);
 	follower.ending = true;
-	pthread_mutex_unlock(&follower.lock);
 	(void)pthread_timedjoin_np(follower.thread, NULL, &deadline);
 }
 

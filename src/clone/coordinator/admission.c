@@ -112,11 +112,11 @@ static int
 take_address(const json_t *request, const char *key,
     char address[ADDRESS_MAX_LEN + 1], char *errmsg)
 {
-	const char *text = json_string_value(json_object_get(request, key));
+	const char *text = json_text(request, key);
 	char host[ADDRESS_MAX_LEN + 1], port[16];
 
-	snprintf(address, ADDRESS_MAX_LEN + 1, "%s", text != NULL ? text : "");
-	return conf_split_address(text != NULL ? text : "", "1", host,
+	snprintf(address, ADDRESS_MAX_LEN + 1, "%s", text);
+	return conf_split_address(text, "1", host,
 	    sizeof(host), port, sizeof(port), errmsg);
 }
 

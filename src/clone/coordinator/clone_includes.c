@@ -10,13 +10,14 @@
 #include "clone_includes.h"
 
 #include <linux/limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "configuration/rule_list.h"
+#include "core/texts.h"
 #include "host/postgres_setting.h"
 #include "host/provision.h"
+#include "lib/allocate.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
 #include "postgres/postgres_access.h"
@@ -33,43 +34,22 @@ struct collection {
 };
 
 static bool
-is_listed(const json_t *list, const char *path)
-{
-	return json_find(list, "path", path) != NULL;
-}
-
-/*
- * Encodes as encode(..., 'escape') does in SQL.  The caller frees the result.
- */
-static char *
-escape(const char *text)
-{
-	char *escaped = malloc(4 * strlen(text) + 1), *to = escaped;
-
-	if (escaped == NULL)
-		return NULL;
-	for (; *text != '\0'; text++)
-		if (*text == '\\' || (unsigned char)*text >= 0x80)
-			to += snprintf(to, 5, "\\%03o", (unsigned char)*text);
-		else
-			*to++ = *text;
-	*to = '\0';
-	return escaped;
-}
-
-static bool
 send_along(struct collection *c, const char *path, const char *text)
 {
-	char *escaped;
-	json_t *entry;
+	struct text_buffer out = { 0 };
+	SCOPED_FREE char *escaped = NULL;
 
 	if (!json_is_array(c->sent) || !path_is_below(path, c->config_dir))
 		return false;
-	escaped = escape(text != NULL ? text : "");
-	entry = json_pack("{s:s,s:s,s:b,s:b}", "path", path, "text", escaped,
-	    "rules", c->rules, "directory", text == NULL);
-	free(escaped);
-	return json_array_append_new(c->sent, entry) == 0;
+	/* The text is encoded as encode(..., 'escape') does in SQL. */
+	for (const char *at = text; at != NULL && *at != '\0'; at++)
+		text_add(&out,
+		    *at == '\\' || (unsigned char)*at >= 0x80 ? "\\%03o" : "%c",
+		    (unsigned char)*at);
+	escaped = text_finish(&out, NULL);
+	return json_array_append_new(c->sent,
+		   json_pack("{s:s,s:s,s:b,s:b}", "path", path, "text", escaped,
+		       "rules", c->rules, "directory", text == NULL)) == 0;
 }
 
 static void
@@ -81,7 +61,8 @@ collect(void *arg, const char *path, const char *text)
 	if (strstr(path, "/..") != NULL)
 		path = realpath(path, resolved);
 	if (path == NULL || path_is_below(path, c->data_dir) ||
-	    is_listed(c->sent, path) || is_listed(c->needed, path) ||
+	    json_find(c->sent, "path", path) != NULL ||
+	    json_find(c->needed, "path", path) != NULL ||
 	    send_along(c, path, text))
 		return;
 	json_array_append_new(c->needed,
@@ -157,8 +138,7 @@ clone_includes_fit(json_t *facts)
 	 * agent fetches them by itself.
 	 */
 	json_array_foreach(files, i, file)
-		if (strncmp(json_text(file, "text"), RULE_LIST_HEAD,
-			strlen(RULE_LIST_HEAD)) == 0)
+		if (text_starts(json_text(file, "text"), RULE_LIST_HEAD))
 			json_object_set_new(file, "text", json_string(""));
 	if (fits(files))
 		return;

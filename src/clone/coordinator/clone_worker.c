@@ -4,13 +4,13 @@
  */
 #include "clone/clones.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "clone/admission.h"
 #include "clone/clone_facts.h"
 #include "core/shorten.h"
 #include "core/texts.h"
+#include "lib/allocate.h"
 #include "lib/child.h"
 #include "lib/file.h"
 #include "lib/json_text.h"
@@ -108,12 +108,11 @@ make_request(const struct clone_worker *worker, const json_t *known,
 static void
 send_line(struct clone_worker *worker, json_t *line)
 {
-	char *text = json_line(line);
+	SCOPED_FREE char *text = json_line(line);
 
 	if (text == NULL || child_write(worker->child, text) != 0)
 		log_warning("clone",
 		    "could not send a message to the provision worker");
-	free(text);
 }
 
 /* ---- the worker's lines ---- */

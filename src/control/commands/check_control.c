@@ -140,20 +140,11 @@ round_done(void *arg, json_t *nodes)
 {
 	struct request *r = arg;
 
-	if (request_release(r)) {
-		json_decref(nodes);
+	if (request_release(r))
 		return;
-	}
-	json_object_set_new(r->args, "round", nodes);
+	json_object_set(r->args, "round", nodes);
 	r->pending++;
 	control_ask(r->control, "status", json_object(), status_answered, r);
-}
-
-static void
-check_all(struct request *r)
-{
-	r->pending++;
-	check_round(r->parts->checker, false, round_done, r);
 }
 
 void
@@ -165,6 +156,8 @@ control_check(struct request *r)
 		check_local(r);
 	else if ((!json_is_string(json_object_get(r->args, "node")) ||
 		     request_named_member(r) != NULL) &&
-	    !request_awaits_comparison(r))
-		check_all(r);
+	    !request_awaits_comparison(r)) {
+		r->pending++;
+		check_round(r->parts->checker, false, round_done, r);
+	}
 }

@@ -36,9 +36,8 @@ request_lacks_repository(struct request *r)
 void
 control_backup_state(struct request *r)
 {
-	json_t *data;
+	json_t *data = status_backups_json(&r->local->state);
 
-	data = status_backups_json(&r->local->state);
 	json_object_set_new(data, "has_copy",
 	    json_boolean(backups_has_copy(r->parts->backups)));
 	request_data(r, data);
@@ -245,7 +244,7 @@ declined(void *arg, json_t *nodes)
 {
 	struct request *r = arg;
 
-	json_decref(nodes);
+	(void)nodes;
 	if (!request_release(r))
 		request_done(r, NULL,
 		    "backups stay off, and status no longer warns about that");

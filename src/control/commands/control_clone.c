@@ -145,28 +145,22 @@ nearest_source(const struct request *r, const char *site)
 	return close_standby(r, "");
 }
 
-static bool
-request_checks_source(struct request *r, uint32_t source_id)
-{
-	struct database_verdict verdict;
-	struct decide_input input;
-
-	coordinator_input(r->coordinator, &input);
-	return node_judge_source(&input, source_id, &verdict) ||
-	    request_refuse_verdict(r, &verdict);
-}
-
 /* pg_basebackup would find a corrupt page too, but only after the whole copy. */
 static bool
 is_whole_source(struct request *r, uint32_t id)
 {
 	const struct report *report = request_report(r, id);
+	struct database_verdict verdict;
+	struct decide_input input;
 
-	return request_checks_source(r, id) && (report == NULL ||
+	coordinator_input(r->coordinator, &input);
+	if (!node_judge_source(&input, id, &verdict))
+		return request_refuse_verdict(r, &verdict);
+	return report == NULL ||
 	    report->more.integrity.pages != PAGES_CORRUPT ||
 	    r->local->state.settings.copy_corrupt_pages ||
 	    request_refuse(r, "To copy the damage too, run failoverctl config "
-	    "set copy_corrupt_pages=on.", "every node has corrupt pages"));
+	    "set copy_corrupt_pages=on.", "every node has corrupt pages");
 }
 
 bool
@@ -310,8 +304,10 @@ take_check(const struct clone_worker *worker)
 
 	if (request_release(r))
 		return NULL;
-	return !worker->has_failed || request_refuse(r, worker->hint[0] != '\0' ?
-	    worker->hint : NULL, "%s", worker->text) ? r : NULL;
+	if (!worker->has_failed)
+		return r;
+	request_refuse(r, worker->hint, "%s", worker->text);
+	return NULL;
 }
 
 static void
@@ -447,13 +443,10 @@ follow_cancel(struct request *r)
 {
 	const uint32_t id = (uint32_t)json_number_of(r->begun, "cancelled");
 	const struct job *job = state_job(&r->local->state, id);
-	char text[JOB_TEXT_MAX + 64];
 	size_t line;
 
 	if (job != NULL && job->status == JOB_RUNNING) {
-		snprintf(text, sizeof(text), "job %u is being undone",
-		    job->id);
-		request_progress(r, text);
+		request_progress(r, PATH_FORMAT("job %u is being undone", id));
 		return;
 	}
 	line = job != NULL ? strcspn(job->text, "\n") : 0;
@@ -469,13 +462,11 @@ static void
 called_off(struct request *r)
 {
 	const uint32_t id = r->proposal.command.u.job_step.id;
-	char text[80];
 
-	snprintf(text, sizeof(text), "job %u is being undone", id);
 	if (r->proposal.command.type == CMD_JOB_END)
 		request_done(r, NULL, "cancelled");
 	else
-		request_begun(r, text,
+		request_begun(r, PATH_FORMAT("job %u is being undone", id),
 		    json_pack("{s:i}", "cancelled", (int)id));
 }
 

@@ -14,7 +14,6 @@
 #include "configuration/configuration_messages.h"
 #include "control_sites.h"
 #include "core/archive_command.h"
-#include "core/decide.h"
 #include "core/texts.h"
 #include "checks/check_round.h"
 #include "lib/fail.h"
@@ -178,10 +177,8 @@ archive_checked(void *arg, json_t *nodes)
 	char hint[ERRMSG_MAX] = "";
 	size_t i;
 
-	if (request_release(r)) {
-		json_decref(nodes);
+	if (request_release(r))
 		return;
-	}
 	json_array_foreach(nodes, i, node) {
 		check = check_find(json_object_get(node, "checks"),
 		    CHECK_ARCHIVE);
@@ -190,7 +187,6 @@ archive_checked(void *arg, json_t *nodes)
 			    json_text(node, "name"), json_text(check, "text"),
 			    json_text(check, "fix"));
 	}
-	json_decref(nodes);
 	if (strstr(r->local->state.settings.archive_command, "archive-push") !=
 	    NULL)
 		text_join(hint, sizeof(hint), " ",
@@ -239,7 +235,7 @@ roles_checked(void *arg, const char *error, int row_count, int column_count,
 {
 	struct request *r = arg;
 	char hint[ERRMSG_MAX] = "";
-	json_t *found;
+	json_auto_t *found = NULL;
 
 	if (request_release(r))
 		return;
@@ -251,7 +247,6 @@ roles_checked(void *arg, const char *error, int row_count, int column_count,
 	else if (json_text(found, "unserved")[0] != '\0')
 		fail(hint, "Pooling gateways will refuse logins, because %s.",
 		    json_text(found, "unserved"));
-	json_decref(found);
 	request_done(r, hint, "changed");
 }
 
@@ -339,12 +334,12 @@ control_config_set(struct request *r)
 	    !request_may_change(r, &(struct change){ .settings = &wanted }))
 		return;
 	if (config_set_read(r->args).dry_run) {
-		json_t *changes = changes_json(&r->local->state.settings, &wanted);
+		json_auto_t *changes = changes_json(&r->local->state.settings,
+		    &wanted);
 
 		request_result(r, EXIT_DONE, sync_site_cost(r),
 		    sync_site_warning(r),
 		    MESSAGE_JSON_OF(config_preview, .changes = changes));
-		json_decref(changes);
 		return;
 	}
 	STOP_POINT(r->local->conf.state_dir, "settings-accepted");

@@ -7,7 +7,6 @@
  * commits its digest.  Only the commit changes anything, and it is a single log
  * entry.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "../control_internal.h"
@@ -20,6 +19,7 @@
 #include "execute/execute.h"
 #include "execute/rule_sharing.h"
 #include "execute/text_fetch.h"
+#include "lib/allocate.h"
 #include "lib/fail.h"
 #include "lib/stop_point.h"
 
@@ -130,8 +130,7 @@ static char *
 facts_text(struct file_request *f)
 {
 	const struct config_fetch args = config_fetch_read(f->args);
-	json_t *facts = NULL;
-	char *text;
+	json_auto_t *facts = NULL;
 
 	if (f->pg.major == 0)
 		fail(f->errmsg, "this node has no data directory");
@@ -147,21 +146,17 @@ facts_text(struct file_request *f)
 		json_object_del(file, "text");
 		json_object_del(file, "own");
 	}
-	text = facts != NULL ? configuration_dump(facts) : NULL;
-	json_decref(facts);
-	return text;
+	return facts != NULL ? configuration_dump(facts) : NULL;
 }
 
 static json_t *
 read_piece(struct file_request *f)
 {
-	char *text = f->id.version == 0 ?
+	SCOPED_FREE char *text = f->id.version == 0 ?
 	    facts_text(f) :
 	    configuration_store_text(f->state_dir, &f->id, f->errmsg);
-	json_t *data = text != NULL ? text_fetch_piece(text, f->args) : NULL;
 
-	free(text);
-	return data;
+	return text != NULL ? text_fetch_piece(text, f->args) : NULL;
 }
 
 void
@@ -173,14 +168,12 @@ control_config_read(struct request *r)
 static json_t *
 check_stored(struct file_request *f)
 {
-	json_t *document = configuration_store_load(f->state_dir, &f->id,
+	json_auto_t *document = configuration_store_load(f->state_dir, &f->id,
 	    f->errmsg);
-	json_t *data = NULL;
 
-	if (document != NULL)
-		data = configuration_node_check(&f->pg, f->node, document);
-	json_decref(document);
-	return data;
+	return document != NULL ?
+	    configuration_node_check(&f->pg, f->node, document) :
+	    NULL;
 }
 
 static json_t *

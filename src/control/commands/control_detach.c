@@ -115,39 +115,26 @@ give_back_run(void *memory)
 		g->result = bootstrap_abandon(&g->conf, g->errmsg);
 }
 
-/* How it is started from now on. */
-static void
-describe_start(const struct giving *g, char *hint, size_t size)
-{
-	if (g->unit[0] != '\0')
-		snprintf(hint, size, "To start PostgreSQL, run as root: "
-		    "systemctl start %s",
-		    g->unit);
-	else
-		snprintf(hint, size, "To start PostgreSQL, run: %s", g->start);
-}
-
 static void
 give_back_done(struct request *r)
 {
 	struct giving *g = r->memory;
-	char hint[ERRMSG_MAX * 2], text[ERRMSG_MAX], *rest = g->plain.changes;
+	const char *start = g->unit[0] != '\0' ?
+	    PATH_FORMAT("To start PostgreSQL, run as root: systemctl start %s",
+	    g->unit) : PATH_FORMAT("To start PostgreSQL, run: %s", g->start);
+	char *rest = g->plain.changes;
 
 	if (g->result == 0)
 		r->parts->calls->stop_at(r->parts->calls->arg,
 		    monotime_add_ms(r->local->now, GOODBYE_MS));
-	describe_start(g, hint, sizeof(hint));
 	while (rest != NULL)
 		request_progress(r, strsep(&rest, "\n"));
 	for (rest = g->ssh_key; rest != NULL && rest[0] != '\0';)
 		request_progress(r, strsep(&rest, "\n"));
-	if (g->plain.slots[0] != '\0') {
-		snprintf(text, sizeof(text),
-		    "these replication slots remain, and retain WAL as long as "
-		    "they are unused: %s",
-		    g->plain.slots);
-		request_progress(r, text);
-	}
+	if (g->plain.slots[0] != '\0')
+		request_progress(r, PATH_FORMAT("these replication slots "
+		    "remain, and retain WAL as long as they are unused: %s",
+		    g->plain.slots));
 	if (g->result != 0)
 		request_fail(r, "Restart failoverd to resume normal operation.",
 		    "%s", g->errmsg);
@@ -170,7 +157,7 @@ give_back_done(struct request *r)
 		request_result(r, EXIT_DONE,
 		    "detached: PostgreSQL is stopped and no longer managed; "
 		    "failoverd will no longer start on this host",
-		    hint, repositories_json(g));
+		    start, repositories_json(g));
 	json_decref(g->repositories);
 }
 
@@ -229,12 +216,10 @@ watch_stop(struct request *r)
 		return;
 	}
 	request_progress(r, "stopping PostgreSQL");
-	if (!request_has_waited(r, STOP_LIMIT_MS))
-		return;
-	request_fail(r,
-	    "Check the PostgreSQL log. Restart failoverd to resume normal "
-	    "operation.",
-	    "PostgreSQL did not stop in time");
+	if (request_has_waited(r, STOP_LIMIT_MS))
+		request_fail(r, "Check the PostgreSQL log. Restart failoverd "
+		    "to resume normal operation.",
+		    "PostgreSQL did not stop in time");
 }
 
 static void

@@ -7,7 +7,6 @@
  */
 #include "../control_internal.h"
 #include "configuration/configuration_messages.h"
-#include "core/shorten.h"
 #include "execute/drift_watch.h"
 #include "execute/rule_sharing.h"
 #include "execute/text_fetch.h"
@@ -92,15 +91,13 @@ send_differences(struct request *r)
 	struct assessment s = { .state = &r->local->state,
 		.reign = state_reign(&r->local->state),
 		.view = &r->coordinator->view };
-	char text[2 * ERRMSG_MAX];
 
 	if (s.reign != NULL)
 		status_warn_of_differences(&s);
-	WARNING_EACH(&s, one) {
-		shorten_format(text, sizeof(text), "WARNING: %s%s%s", one->text,
-		    one->command[0] != '\0' ? " Run: " : "", one->command);
-		request_notice(r, text);
-	}
+	WARNING_EACH(&s, one)
+		request_notice(r,
+		    PATH_FORMAT("WARNING: %s%s%s", one->text,
+			one->command[0] != '\0' ? " Run: " : "", one->command));
 	assessment_free(&s);
 }
 

@@ -85,7 +85,8 @@ revoked(struct request *r)
 static void
 revoke_previous(struct request *r, const struct gateway_seeds *seeds)
 {
-	json_t *list = gateways_json(r->parts->gateways), *one, *user = NULL;
+	json_auto_t *list = gateways_json(r->parts->gateways);
+	json_t *one, *user = NULL;
 	size_t i;
 
 	json_array_foreach(list, i, one)
@@ -101,7 +102,6 @@ revoke_previous(struct request *r, const struct gateway_seeds *seeds)
 	else
 		propose_seeds(r, seeds->current, "",
 		    "the old secrets of gateways were revoked", revoked);
-	json_decref(list);
 }
 
 void

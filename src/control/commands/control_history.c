@@ -13,7 +13,7 @@ control_history(struct request *r)
 {
 	const struct state *state = &r->local->state;
 	json_int_t epoch = json_number_of(r->args, "epoch");
-	json_t *data;
+	json_auto_t *data = NULL;
 
 	if (state_reign(state) == NULL) {
 		control_without_coordinator(r);
@@ -21,14 +21,13 @@ control_history(struct request *r)
 	}
 	data = control_history_json(r->parts->outages, (uint64_t)epoch,
 	    SIZE_MAX);
-	if (json_array_size(json_object_get(data, "history")) == 0 && epoch != 0) {
-		json_decref(data);
+	if (json_array_size(json_object_get(data, "history")) == 0 &&
+	    epoch != 0)
 		request_refuse(r,
 		    "Run failoverctl history to list the recorded epochs.",
 		    "epoch %lld is not in the history", (long long)epoch);
-		return;
-	}
-	request_data(r, data);
+	else
+		request_data(r, json_incref(data));
 }
 
 void

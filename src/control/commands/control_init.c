@@ -177,15 +177,13 @@ static bool
 joins_restore(struct request *r)
 {
 	struct bootstrap_restore *restore = r->membership->bootstrap.restore;
-	json_t *args;
+	json_auto_t *args = restore_args(r);
 	bool same;
 
 	if (restore == NULL || restore->reported ||
 	    json_number_of(restore->outcome, "exit") != EXIT_DONE)
 		return false;
-	args = restore_args(r);
 	same = json_equal(args, restore->args);
-	json_decref(args);
 	if (same)
 		request_wait(r, watch_restore);
 	else if (restore->outcome == NULL)

@@ -16,6 +16,7 @@
 #include "clone/admission.h"
 #include "clone/clone_facts.h"
 #include "clone/clones.h"
+#include "lib/path.h"
 #include "net/tls.h"
 #include "net/token.h"
 
@@ -66,16 +67,15 @@ static void
 invited(struct request *r)
 {
 	const struct token *token = r->memory;
-	char text[TOKEN_TEXT_MAX], line[ERRMSG_MAX];
+	char text[TOKEN_TEXT_MAX];
 
-	snprintf(line, sizeof(line),
-	    "%s can use this token once, within an hour", token->node);
 	if (token_format(token, text) != 0)
 		request_refuse(r, NULL,
 		    "the members' addresses are too long to fit into a join "
 		    "token");
 	else
-		request_result(r, EXIT_DONE, line, NULL,
+		request_result(r, EXIT_DONE, PATH_FORMAT("%s can use this "
+		    "token once, within an hour", token->node), NULL,
 		    json_pack("{s:s,s:s,s:b}", "token", text, "node",
 			token->node, "witness", token->witness));
 	explicit_bzero(text, sizeof(text));

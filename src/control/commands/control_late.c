@@ -13,13 +13,11 @@
 static void
 discard_agreed(struct request *r)
 {
-	char text[ERRMSG_MAX];
-
-	snprintf(text, sizeof(text),
+	request_set_data(r,
+	    json_pack("{s:s}", "plan", rejoin_name(REJOIN_REWIND)));
+	request_done(r, NULL,
 	    "%.64s discards the commits that the primary lacks, and rejoins",
 	    request_text_arg(r, "node"));
-	request_result(r, EXIT_DONE, text, NULL,
-	    json_pack("{s:s}", "plan", rejoin_name(REJOIN_REWIND)));
 }
 
 static void

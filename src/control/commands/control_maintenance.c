@@ -13,6 +13,7 @@
 #include "core/durability.h"
 #include "core/quantity.h"
 #include "core/window_rule.h"
+#include "lib/path.h"
 
 #define MAINTENANCE_S	(2 * 3600)
 #define MAINTENANCE_MAX_S (30 * 24 * 3600)
@@ -65,7 +66,6 @@ follow_maintenance(struct request *r)
 {
 	const struct state *state = &r->local->state;
 	const struct member *member = state_member(state, followed_member(r));
-	char text[ERRMSG_MAX];
 
 	if (member == NULL ||
 	    (member->maintenance_us == 0 &&
@@ -85,13 +85,9 @@ follow_maintenance(struct request *r)
 		    answer_maintenance);
 		return;
 	}
-	snprintf(text, sizeof(text),
-	    request_is_primary(r, member) ?
-		"another node is taking over from %s" :
-		"removing %s from the "
-		"synchronous standbys",
-	    member->name);
-	request_progress(r, text);
+	request_progress(r, PATH_FORMAT(request_is_primary(r, member) ?
+	    "another node is taking over from %s" :
+	    "removing %s from the synchronous standbys", member->name));
 	if (!request_has_waited(r, FREE_MS))
 		return;
 	request_fail(r,
@@ -143,15 +139,10 @@ static void
 answer_preview(struct request *r, const struct member *member,
     const char *time)
 {
-	char text[ERRMSG_MAX];
-
-	snprintf(text, sizeof(text), "%s would be in maintenance for %s%s",
-	    member->name, time,
-	    request_is_primary(r, member) ?
-		"; a standby takes "
-		"over from it first, which briefly interrupts writes" :
-		"");
-	request_answer_dry_run(r, text,
+	request_answer_dry_run(r, PATH_FORMAT("%s would be in maintenance for "
+	    "%s%s", member->name, time, request_is_primary(r, member) ?
+	    "; a standby takes over from it first, which briefly interrupts "
+	    "writes" : ""),
 	    json_pack("{s:b}", "asks",
 		r->forecast.warning[0] != '\0' ||
 		    request_is_primary(r, member)));

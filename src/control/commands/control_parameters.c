@@ -2,11 +2,10 @@
  * control_parameters.c - queries the local PostgreSQL for the values of given
  * parameters.
  */
-#include <stdlib.h>
-
 #include "../control_internal.h"
 #include "../control_pending.h"
 #include "configuration/configuration_messages.h"
+#include "lib/allocate.h"
 
 #define QUERY_MS 5000
 
@@ -51,7 +50,7 @@ answered(void *arg, const char *error, int row_count, int column_count,
     const char *const *rows)
 {
 	struct request *r = arg;
-	json_t *text;
+	json_auto_t *text = NULL;
 
 	if (request_release(r))
 		return;
@@ -66,14 +65,13 @@ answered(void *arg, const char *error, int row_count, int column_count,
 	}
 	text = control_text(rows[0]);
 	request_data(r, json_loads(json_string_value(text), 0, NULL));
-	json_decref(text);
 }
 
 void
 control_config_parameters(struct request *r)
 {
 	const struct config_query args = config_query_read(r->args);
-	char *names;
+	SCOPED_FREE char *names = NULL;
 
 	if (!request_has_postgres(r)) {
 		request_answer(r, EXIT_CANNOT_TELL, NULL,
@@ -84,5 +82,4 @@ control_config_parameters(struct request *r)
 	    JSON_COMPACT);
 	pending_query(r, args.tried != NULL ? try_sql : parameters_sql,
 	    names != NULL ? names : "[]", QUERY_MS, answered);
-	free(names);
 }

@@ -4,7 +4,6 @@
  * Its pg_hba.conf is failoverd's, with the user's in it: that is made anew
  * first.  Then PostgreSQL itself says what it found wrong, and where.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +11,7 @@
 #include "checks/check.h"
 #include "core/shorten.h"
 #include "execute/execute.h"
+#include "lib/path.h"
 #include "postgres/probe.h"
 #include "postgres/probe_sql.h"
 
@@ -105,8 +105,8 @@ reload_looked(void *arg, const char *error, int row_count, int column_count,
 static void
 await_reload(struct request *r)
 {
-	char begun[32];
-	const char *params[1] = { begun };
+	const char *begun = PATH_FORMAT("%lld",
+	    (long long)json_number_of(r->args, "begun"));
 
 	if (r->pending > 0)
 		return;
@@ -117,10 +117,8 @@ await_reload(struct request *r)
 	}
 	if (!execute_is_reloaded(r->server->execute))
 		return;
-	snprintf(begun, sizeof(begun), "%lld",
-	    (long long)json_number_of(r->args, "begun"));
 	r->pending++;
-	probe_command_on(r->server->probe, PROBE_SLOW, SQL_LOADED, 1, params,
+	probe_command_on(r->server->probe, PROBE_SLOW, SQL_LOADED, 1, &begun,
 	    RELOAD_MS, reload_looked, r);
 }
 

@@ -3,7 +3,6 @@
  * accepts a restored copy.  decide_restore.c takes the subsequent steps.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "control_upgrade.h"
@@ -71,12 +70,11 @@ static bool
 awaits_other_version(struct request *r, const struct member *holder)
 {
 	const struct state *state = &r->local->state;
-	json_t *plan = json_loads(state->restore.plan, 0, NULL);
+	json_auto_t *plan = json_loads(state->restore.plan, 0, NULL);
 	const uint64_t system =
 	    (uint64_t)restore_plan_read(plan).system_identifier;
 	struct command command;
 
-	json_decref(plan);
 	if (system == 0 || system == state->system_identifier)
 		return false;
 	if (system != state->upgrade.previous.system_identifier) {

@@ -126,15 +126,13 @@ is_taken(struct request *r)
 	const struct reign *reign = state_reign(state);
 	const struct member *primary = reign == NULL ? NULL :
 	    state_member(state, reign->primary_id);
-	char text[ERRMSG_MAX];
 
 	/* A witness is let in by no PostgreSQL. */
 	if (primary == NULL || !r->local->conf.has_postgresql ||
 	    r->has_seen_effect)
 		return true;
-	snprintf(text, sizeof(text), "waiting for PostgreSQL on %s to accept "
-	    "the new replication password", primary->name);
-	request_progress(r, text);
+	request_progress(r, PATH_FORMAT("waiting for PostgreSQL on %s to "
+	    "accept the new replication password", primary->name));
 	if (request_has_waited(r, WATCH_MS))
 		request_fail(r,
 		    "Run failoverctl check to see why. The change is retried "
@@ -153,20 +151,20 @@ static void
 watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
 {
 	const struct secret *secret = &r->local->state.secrets[kind];
-	char text[ERRMSG_MAX];
 
 	if (secret->mark == mark &&
 	    r->membership->secrets.seen >= secret->index) {
 		if (kind == SECRET_PASSWORD && !is_taken(r))
 			return;
-		snprintf(text, sizeof(text), "the new %s is in effect",
-		    secret_text(kind));
-		request_result(r, EXIT_DONE, text, kind == SECRET_CA &&
+		if (kind == SECRET_SSH_KEY)
+			request_set_data(r, json_pack("{s:o}",
+			    "authorized_keys",
+			    control_authorized_keys(r->local)));
+		request_done(r, kind == SECRET_CA &&
 		    r->local->state.dropped_count > 0 ? "The previous CA stays "
 		    "trusted until you remove the nodes that force-quorum has "
-		    "dropped. Run failoverctl status to list them." : NULL, kind ==
-		    SECRET_SSH_KEY ? json_pack("{s:o}", "authorized_keys",
-		    control_authorized_keys(r->local)) : NULL);
+		    "dropped. Run failoverctl status to list them." : NULL,
+		    "the new %s is in effect", secret_text(kind));
 		return;
 	}
 	/* On a slow disk this node learns of the entry and stores files late. */
@@ -177,9 +175,8 @@ watch_secret(struct request *r, unsigned kind, uint64_t mark, uint64_t entry)
 		    secret_text(kind));
 		return;
 	}
-	snprintf(text, sizeof(text), "distributing the new %s",
-	    secret_text(kind));
-	request_progress(r, text);
+	request_progress(r, PATH_FORMAT("distributing the new %s",
+	    secret_text(kind)));
 	if (!request_has_waited(r, WATCH_MS))
 		return;
 	request_fail(r, CONTINUES,
@@ -487,20 +484,16 @@ static void
 brought(void *arg, const char *error)
 {
 	struct request *r = arg;
-	char text[NAME_MAX_LEN + 96];
 
 	if (request_release(r))
 		return;
-	snprintf(text, sizeof(text),
-	    error == NULL ?
-		"%s is using its new certificate" :
-		"Run failoverctl rotate certificate %s to print the signing "
-		"request for your CA.",
-	    r->local->conf.node);
 	if (error == NULL)
-		request_done(r, NULL, "%s", text);
+		request_done(r, NULL, "%s is using its new certificate",
+		    r->local->conf.node);
 	else
-		request_refuse(r, text, "%s", error);
+		request_refuse(r, PATH_FORMAT("Run failoverctl rotate "
+		    "certificate %s to print the signing request for your CA.",
+		    r->local->conf.node), "%s", error);
 }
 
 /* Without a certificate: what is to be signed.  With one: takes it. */
@@ -541,52 +534,36 @@ void
 control_rotate(struct request *r)
 {
 	const char *what = request_text_arg(r, "what");
-	unsigned kind;
+	unsigned kind = 0;
 
-	if (strcmp(what, "join-secret") == 0) {
+	while (kind < SECRET_COUNT && strcmp(what, secret_name(kind)) != 0)
+		kind++;
+	if (strcmp(what, "join-secret") == 0)
 		control_rotate_join_secret(r);
-		return;
-	}
-	if (strcmp(what, "server-ca") == 0) {
+	else if (strcmp(what, "server-ca") == 0)
 		control_rotate_server_ca(r);
-		return;
-	}
-	if (control_rotates_here(r)) {
+	else if (control_rotates_here(r))
 		bring_certificate(r);
-		return;
-	}
-	if (json_object_get(r->args, "certificate") != NULL) {
+	else if (json_object_get(r->args, "certificate") != NULL)
 		request_refuse(r, "Omit --certificate.",
 		    "this cluster signs its own certificates");
-		return;
-	}
-	if (strcmp(what, "ca") == 0 &&
-	    certificate_is_external(r->local->conf.state_dir)) {
+	else if (strcmp(what, "ca") == 0 &&
+	    certificate_is_external(r->local->conf.state_dir))
 		request_refuse(r, NULL,
 		    "failoverd cannot rotate the CA because this cluster uses "
 		    "an external CA");
-		return;
-	}
-	if (strcmp(what, "certificate") == 0) {
+	else if (strcmp(what, "certificate") == 0)
 		rotate_keys(r);
-		return;
-	}
-	for (kind = 0; kind < SECRET_COUNT; kind++)
-		if (strcmp(what, secret_name(kind)) == 0)
-			break;
-	if (kind < SECRET_COUNT && request_text_arg(r, "node")[0] == '\0') {
+	else if (kind == SECRET_COUNT)
+		request_refuse(r, "Specify certificate, ca, join-secret, "
+		    "replication-password, server-ca or ssh-key.",
+		    "cannot rotate \"%.64s\"", what);
+	else if (request_text_arg(r, "node")[0] != '\0')
+		request_refuse(r, "Omit the node name.", "the %s is the same "
+		    "on every node and cannot be rotated for a single node",
+		    secret_text(kind));
+	else
 		rotate_secret(r, kind);
-		return;
-	}
-	request_refuse(r,
-	    kind < SECRET_COUNT ?
-		"Omit the node name." :
-		"Specify certificate, ca, join-secret, replication-password, "
-		"server-ca or ssh-key.",
-	    kind < SECRET_COUNT ? "the %s is the same on every node and cannot "
-				  "be rotated for a single node" :
-				  "cannot rotate \"%.64s\"",
-	    kind < SECRET_COUNT ? secret_text(kind) : what);
 }
 
 /* ---- a coordinator that lacks some ---- */

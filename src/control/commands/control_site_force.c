@@ -7,7 +7,6 @@
  */
 #include "control_sites.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "core/shorten.h"
@@ -220,34 +219,31 @@ refuse_plan(struct request *r, const struct force_plan *plan)
 	const char *name = plan->chosen != NULL ?
 	    state_name(plan->chosen->member_id, state) :
 	    "";
-	const char *hint = STATUS_HINT;
-	char text[ERRMSG_MAX];
 
-	if (plan->verdict == FORCE_HAS_COORDINATOR)
-		snprintf(text, sizeof(text),
+	if (plan->verdict == FORCE_HAS_SUCCESSOR)
+		control_force_refuse_superseded(r);
+	else if (plan->verdict == FORCE_HAS_COORDINATOR)
+		request_refuse(r, STATUS_HINT,
 		    "a majority is available: %s still hears a coordinator",
 		    name);
 	else if (plan->verdict == FORCE_HAS_MAJORITY)
-		snprintf(text, sizeof(text),
+		request_refuse(r, STATUS_HINT,
 		    "a majority is available: enough voters have answered to "
 		    "elect a coordinator");
-	else if (plan->verdict == FORCE_PRIMARY_ANSWERS) {
-		snprintf(text, sizeof(text),
+	else if (plan->verdict == FORCE_PRIMARY_ANSWERS)
+		request_refuse(r,
+		    "Start the agents of that site, or repair the network "
+		    "to them. To go on without the site, switch it off.",
 		    "the primary is not lost: %s still gets an answer from "
 		    "PostgreSQL on %s",
 		    name, state_reign(state)->name);
-		hint =
-		    "Start the agents of that site, or repair the network "
-		    "to them. To go on without the site, switch it off.";
-	} else {
-		snprintf(text, sizeof(text),
+	else
+		request_refuse(r,
+		    state_kept_member(state) != NULL ?
+			"See IF SOMETHING FAILS in failover-upgrade(7)." :
+			"Try another node. If no node with data is left, follow "
+			"ALL DATA NODES ARE LOST in failover-backup(7).",
 		    "no reachable member has a complete data directory");
-		hint = state_kept_member(state) != NULL ?
-		    "See IF SOMETHING FAILS in failover-upgrade(7)." :
-		    "Try another node. If no node with data is left, follow "
-		    "ALL DATA NODES ARE LOST in failover-backup(7).";
-	}
-	request_refuse(r, hint, "%s", text);
 }
 
 static void
@@ -260,14 +256,10 @@ ask_again(struct request *r)
 static void
 wait_for_silence(struct request *r, int64_t wait_ms)
 {
-	char text[TEXT_MAX_LEN + 1];
-
-	snprintf(text, sizeof(text),
-	    "waiting %lld s, until the lost nodes can no longer start a "
-	    "primary "
-	    "by themselves",
-	    (long long)(wait_ms + 999) / 1000);
-	request_progress(r, text);
+	request_progress(r,
+	    PATH_FORMAT("waiting %lld s, until the lost nodes can no longer "
+			"start a primary by themselves",
+		(long long)(wait_ms + 999) / 1000));
 	request_wait(r, ask_again);
 }
 
@@ -297,15 +289,10 @@ static void
 follow_plan(struct request *r, const struct force_plan *plan)
 {
 	const struct state *state = &r->local->state;
-	char text[ERRMSG_MAX];
 	struct trace trace;
 
 	if (doubts_coordinator(r, plan))
 		return;
-	if (plan->verdict == FORCE_HAS_SUCCESSOR) {
-		control_force_refuse_superseded(r);
-		return;
-	}
 	if (plan->verdict != FORCE_ALLOWED &&
 	    plan->verdict != FORCE_TOO_EARLY) {
 		refuse_plan(r, plan);
@@ -315,11 +302,11 @@ follow_plan(struct request *r, const struct force_plan *plan)
 	peer_list_trace_foreign(r->local, &trace);
 	site_loss_of_force(state, plan, &trace);
 	if (request_flag_arg(r, "dry_run")) {
-		snprintf(text, sizeof(text),
+		request_set_data(r, control_trace(&trace));
+		request_done(r, NULL,
 		    "would make %s the primary, and keep all members; nothing "
 		    "was changed",
 		    state_name(plan->chosen->member_id, state));
-		request_result(r, EXIT_DONE, text, NULL, control_trace(&trace));
 		return;
 	}
 	site_loss_announce(r, &trace);

@@ -14,7 +14,6 @@ void
 control_status(struct request *r)
 {
 	struct assessment s;
-	char text[NAME_MAX_LEN + 80];
 	json_t *data;
 
 	if (!assess_cluster(r->parts, &s)) {
@@ -23,14 +22,15 @@ control_status(struct request *r)
 	}
 	data = status_render(&s);
 	assessment_free(&s);
-	snprintf(text, sizeof(text),
-	    "no coordinator is reachable; showing the local view of %s.",
-	    r->local->conf.node);
 	if (!s.stale && request_flag_arg(r, "verbose"))
 		json_object_set_new(data, "next",
 		    explain_next(r->coordinator, false));
 	request_result(r, health_exit_status(s.health),
-	    s.stale ? text : health_name(s.health), NULL, data);
+	    s.stale ? PATH_FORMAT("no coordinator is reachable; showing the "
+				  "local view of %s.",
+			  r->local->conf.node) :
+		      health_name(s.health),
+	    NULL, data);
 }
 
 static void
@@ -39,25 +39,20 @@ explain_site(struct request *r)
 	const struct state *state = &r->local->state;
 	char site[NAME_MAX_LEN + 1], names[SITE_TEXT_MAX], errmsg[ERRMSG_MAX];
 	char text[SITE_SENTENCE_MAX];
-	json_t *data;
+	const char *hint = "Run failoverctl status to list the sites.";
 
 	if (site_parse(request_text_arg(r, "site"), site, errmsg) != 0 ||
 	    site_member_count(state, site) == 0)
-		snprintf(errmsg, sizeof(errmsg),
-		    "no member is in site \"%.64s\"",
+		request_refuse(r, hint, "no member is in site \"%.64s\"",
 		    request_text_arg(r, "site"));
 	else if (!sites_in_effect(state))
-		snprintf(errmsg, sizeof(errmsg),
+		request_refuse(r, hint,
 		    "sites take effect when every member has one; still "
 		    "without a site: %s",
 		    sites_missing(state, names));
-	else {
-		data = explain_site_json(r->coordinator, site, text);
-		request_result(r, EXIT_DONE, text, NULL, data);
-		return;
-	}
-	request_refuse(r, "Run failoverctl status to list the sites.", "%s",
-	    errmsg);
+	else
+		request_result(r, EXIT_DONE, text, NULL,
+		    explain_site_json(r->coordinator, site, text));
 }
 
 void

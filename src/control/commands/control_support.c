@@ -12,6 +12,8 @@
 
 #include "../control_internal.h"
 #include "host/support.h"
+#include "lib/allocate.h"
+#include "lib/fail.h"
 #include "lib/log.h"
 #include "status/status.h"
 
@@ -34,28 +36,19 @@ prepare(void *memory)
 {
 	struct part *part = memory;
 	struct secrets *secrets = secrets_learn(&part->conf, part->errmsg);
-	char *text;
+	SCOPED_FREE char *text = NULL;
 
 	if (secrets == NULL)
 		return;
-	if (strcmp(part->file, "recent.log") == 0)
-		part->text = strdup(part->log);
-	else
-		part->text = support_read(&part->conf, part->file, PART_MAX,
-		    &part->len);
-	if (part->text == NULL) {
-		snprintf(part->errmsg, sizeof(part->errmsg), "could not read "
-		    "\"%s\": %s",
-		    part->file, strerror(errno));
-	} else {
-		text = secrets_hide(secrets, part->text, part->len,
-		    &part->len, &part->hidden);
-		free(part->text);
-		part->text = text;
-		if (text == NULL)
-			snprintf(part->errmsg, sizeof(part->errmsg),
-			    "out of memory");
-	}
+	text = strcmp(part->file, "recent.log") == 0 ?
+	    allocate_text(part->log) :
+	    support_read(&part->conf, part->file, PART_MAX, &part->len);
+	if (text == NULL)
+		fail(part->errmsg, "could not read \"%s\": %s", part->file,
+		    strerror(errno));
+	else if ((part->text = secrets_hide(secrets, text, part->len,
+	    &part->len, &part->hidden)) == NULL)
+		fail(part->errmsg, "out of memory");
 	secrets_free(secrets);
 }
 

@@ -312,19 +312,16 @@ control_switchover(struct request *r)
 
 	if (!resolve_target(r, &target))
 		return;
+	if (request_primary_is_healthy(r))
+		do_switchover(r, target);
 	/* A primary that was stopped on purpose calls for no failover. */
-	if (job != NULL && !request_primary_is_healthy(r)) {
+	else if (job != NULL)
 		request_refuse(r, "Run failoverctl jobs to see its progress.",
 		    "a switchover is already running, as job %u", job->id);
-		return;
-	}
-	if (!request_primary_is_healthy(r)) {
+	else
 		request_refuse(r, "Run failoverctl failover instead.",
 		    "the primary is not healthy, and a switchover requires a "
 		    "clean shutdown");
-		return;
-	}
-	do_switchover(r, target);
 }
 
 /*
@@ -362,11 +359,10 @@ control_failover(struct request *r)
 	if (!resolve_target(r, &target))
 		return;
 	coordinator_input(r->coordinator, &input);
-	if (!node_primary_has_failed(&input)) {
+	if (node_primary_has_failed(&input))
+		do_failover(r, target);
+	else
 		refuse_while_healthy(r);
-		return;
-	}
-	do_failover(r, target);
 }
 
 void

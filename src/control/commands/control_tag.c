@@ -62,29 +62,20 @@ control_tag(struct request *r)
 	char errmsg[ERRMSG_MAX];
 	int64_t value;
 
-	if (member == NULL) {
+	if (member == NULL)
 		(void)request_named_member(r);
-		return;
-	}
-	if (strcmp(request_text_arg(r, "tag"), SITE_TAG) == 0) {
+	else if (strcmp(request_text_arg(r, "tag"), SITE_TAG) == 0)
 		control_site(r);
-		return;
-	}
-	if (tag == TAG_COUNT) {
+	else if (tag == TAG_COUNT)
 		request_refuse(r,
 		    "Run failoverctl set --help to list the tags.",
 		    "there is no tag \"%.64s\"", request_text_arg(r, "tag"));
-		return;
-	}
-	if (tag_parse(state, tag, request_text_arg(r, "value"), &value,
+	else if (tag_parse(state, tag, request_text_arg(r, "value"), &value,
 	    errmsg) != 0 || tag_check(state, member->id, tag, value,
-	    errmsg) != 0) {
+	    errmsg) != 0)
 		request_refuse(r, NULL, "%s", errmsg);
-		return;
-	}
-	if (tag_value(member, tag) == value) {
+	else if (tag_value(member, tag) == value)
 		request_done(r, NULL, "nothing to change");
-		return;
-	}
-	propose(r, member, tag, value);
+	else
+		propose(r, member, tag, value);
 }

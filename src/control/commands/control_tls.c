@@ -107,7 +107,7 @@ request_awaits_tls(struct request *r, const struct settings *settings)
 	const struct state *state = &r->local->state;
 	const bool ends_issuing = state->settings.server_certificates &&
 	    !settings->server_certificates && wanted->mode != SSLMODE_PREFER;
-	json_t *args = replication_tls_json(wanted);
+	json_auto_t *args = replication_tls_json(wanted);
 	char problems[MEMBERS_MAX * ERRMSG_MAX];
 	bool asked = false;
 
@@ -119,7 +119,6 @@ request_awaits_tls(struct request *r, const struct settings *settings)
 			    wanted)))
 			asked |= request_ask(r, state->members[i].name,
 			    "tls-check", json_copy(args));
-	json_decref(args);
 	if (asked)
 		request_await_answers(r, "tls-check", INT64_MAX, request_run);
 	else if (describe_problems(r, true, problems, sizeof(problems)) ||

@@ -302,13 +302,12 @@ site_loss_of_failover(const struct coordinator *coordinator, uint32_t member_id,
 void
 site_loss_announce(struct request *r, const struct trace *trace)
 {
-	json_t *lines, *line;
+	json_auto_t *lines = control_lines(trace->text);
+	json_t *line;
 	size_t i;
 
 	if (json_object_get(r->args, "shown") != NULL)
 		return;
-	lines = control_lines(trace->text);
 	json_array_foreach(lines, i, line)
 		request_notice(r, json_string_value(line));
-	json_decref(lines);
 }

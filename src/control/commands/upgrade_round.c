@@ -112,19 +112,18 @@ format_finding(const json_t *finding, char text[ERRMSG_MAX])
 static void
 conclude_trial(struct request *r)
 {
-	json_t *data = merge_answers(r);
+	json_auto_t *data = merge_answers(r);
 	json_t *finding = json_array_get(json_object_get(data, "obstacles"), 0);
 	char text[ERRMSG_MAX];
 	size_t i;
 
 	if (finding != NULL) {
 		request_result(r, EXIT_REFUSED, format_finding(finding, text),
-		    json_text(finding, "remedy"), data);
+		    json_text(finding, "remedy"), json_incref(data));
 		return;
 	}
 	json_array_foreach(json_object_get(data, "notes"), i, finding)
 		request_progress(r, format_finding(finding, text));
-	json_decref(data);
 	request_run(r);
 }
 

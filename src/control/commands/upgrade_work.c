@@ -6,6 +6,7 @@
 
 #include "control_upgrade.h"
 #include "core/shorten.h"
+#include "lib/allocate.h"
 #include "upgrade/upgrade_request.h"
 
 struct node_trial {
@@ -18,7 +19,7 @@ static void
 on_line(void *arg, const char *line, bool is_error)
 {
 	struct node_trial *trial = arg;
-	json_t *object = is_error ? NULL : json_loads(line, 0, NULL);
+	json_auto_t *object = is_error ? NULL : json_loads(line, 0, NULL);
 
 	if (json_object_get(object, "obstacle") != NULL ||
 	    json_object_get(object, "note") != NULL)
@@ -26,7 +27,6 @@ on_line(void *arg, const char *line, bool is_error)
 		    object);
 	else if (object != NULL)
 		json_object_update(trial->data, object);
-	json_decref(object);
 }
 
 static void
@@ -71,13 +71,11 @@ read_request(const struct request *r, struct upgrade_request *request)
 static const char *
 start(struct request *r, const struct upgrade_request *request, char *errmsg)
 {
-	struct node_trial *trial = calloc(1, sizeof(*trial));
+	struct node_trial *trial = allocate(sizeof(*trial));
 	const struct child_spec spec = {
 		.line = on_line, .done = on_done, .arg = trial
 	};
 
-	if (trial == NULL)
-		return "out of memory";
 	trial->request = r;
 	trial->child = upgrade_request_start(r->local->loop,
 	    r->server->upgrade_program, request, &r->local->conf, spec, errmsg);
