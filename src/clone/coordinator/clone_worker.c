@@ -229,8 +229,7 @@ start_child(void *arg, const json_t *known)
 {
 	struct clone_worker *worker = arg;
 	const struct clones *clones = worker->clones;
-	const char *argv[] = { clones->membership->provision_program,
-		"--worker", NULL };
+	const char *argv[] = { NULL, "--worker", NULL };
 	/* Each step has its own deadline, and a copy through the tunnel has none. */
 	const struct child_spec spec = { .argv = argv,
 		.interactive = true,
@@ -241,10 +240,11 @@ start_child(void *arg, const json_t *known)
 	char errmsg[ERRMSG_MAX];
 	json_auto_t *request = NULL;
 
-	/* The worker may have been stopped while the primary was asked. */
+	/* While the primary was asked, the worker may have been stopped and zeroed. */
 	if (worker->phase != WORKER_AWAITS_FACTS)
 		return;
 	worker->phase = WORKER_RUNS;
+	argv[0] = clones->membership->provision_program;
 	if ((request = make_request(worker, known, errmsg)) != NULL)
 		worker->child = child_start(clones->server->local->loop, &spec,
 		    errmsg);
