@@ -23,7 +23,6 @@
 #include "execute/server_certificate.h"
 #include "health/assess.h"
 #include "health/status_warn.h"
-#include "lib/fail.h"
 #include "lib/file.h"
 #include "lib/log.h"
 #include "lib/version.h"
@@ -380,7 +379,7 @@ replace_failure(void *arg)
 	return leave_failure(((struct services *)arg)->leave);
 }
 
-static int
+static void
 wire_control(struct services *services, struct control_parts *parts)
 {
 	struct agent *agent = &services->agent;
@@ -431,10 +430,6 @@ wire_control(struct services *services, struct control_parts *parts)
 	services->ui = ui_new(parts);
 	parts->gateways = gateways_new(parts, http_offers_primary,
 	    http_offers_reads, http_is_unreadable);
-	return services->backups != NULL && parts->curves != NULL &&
-		parts->gateways != NULL && services->ui != NULL ?
-	    0 :
-	    -1;
 }
 
 /* ---- startup and shutdown ---- */
@@ -477,8 +472,7 @@ services_start(struct services *services, const struct conf *conf,
 	agent->server.proofs.every_ms = every_ms != NULL ? atol(every_ms) : 0;
 #endif
 	wire_membership(services);
-	if (wire_control(services, &services->parts) != 0)
-		return fail(errmsg, "out of memory");
+	wire_control(services, &services->parts);
 	bootstrap_forget(conf);
 	services->parts.forming = forming_new(&services->parts,
 	    services->failoverctl, errmsg);

@@ -222,6 +222,7 @@ rows_answered(void *arg, const char *error, int row_count, int column_count,
 	    error != NULL ? error : "");
 	fill_node(checker, &facts);
 	if (facts.server_answered) {
+		copy_part(&facts, &checker->facts, PART_LOGINS);
 		copy_part(&facts, &checker->facts, PART_FILES);
 		if (checker->recalls)
 			check_rows_recall(&checker->kept, &facts);
@@ -349,10 +350,17 @@ static void
 login_done(void *arg, const char *error)
 {
 	struct check_job *job = arg;
+	struct checker *checker = job->checker;
+	struct check_finding findings[CHECK_COUNT] = { 0 };
 
 	(void)error;
-	job->checker->login_loaded_us = job->facts.loaded_us;
-	end_part(job->checker, PART_LOGINS, &job->facts);
+	checker->login_loaded_us = job->facts.loaded_us;
+	end_part(checker, PART_LOGINS, &job->facts);
+	/* Only a login may show that the replication role needs no password. */
+	if (!checker->facts.server_answered)
+		return;
+	check_judge(&checker->facts, findings);
+	note_dangers(checker, &checker->facts, findings);
 }
 
 /* The server may log each login, so a good result stands until a reload. */

@@ -201,8 +201,7 @@ copies_slots(const struct checker *checker)
 }
 
 void
-check_watch_slots(struct checker *checker, const json_t *primary,
-    json_t *left)
+check_watch_slots(struct checker *checker, const json_t *primary, json_t *left)
 {
 	const struct reign *reign = state_reign(&checker->local->state);
 

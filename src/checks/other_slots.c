@@ -14,7 +14,6 @@
 #include "checks/check.h"
 #include "core/texts.h"
 #include "execute/server.h"
-#include "checks/check.h"
 #include "lib/allocate.h"
 #include "lib/background.h"
 #include "lib/file.h"
@@ -267,8 +266,7 @@ other_slots_follow(struct server *server, const struct check_facts *facts,
 	unsigned i;
 
 	if (!facts->has_data || !facts->server_answered ||
-	    !facts->files_known || server->probe == NULL ||
-	    !is_managed(server))
+	    !facts->files_known || server->probe == NULL || !is_managed(server))
 		return;
 	f = allocate(sizeof(*f));
 	f->local = server->local;

@@ -1,22 +1,10 @@
 /*
  * execute_internal.h - the state and functions that all parts of execute share.
  *
- * The code is layered, and a layer calls only those that are listed before it:
- *
- *	fence/		the guard, the lease, and the WAL check before a start
- *	tasks/		the blocking operations on the host
- *	this header	the order, its result, and the running step
- *	archive/	WAL archiving and replication slots
- *	start/		PostgreSQL's configuration files, and starting it
- *	primary/	roles and synchronous_standby_names
- *	standby/	seal and promotion
- *	rejoin/		rewind and clone
- *	handover/	a PostgreSQL that failoverd does not manage
- *	upgrade/	a major upgrade
- *	execute.c	chooses the next step, together with execute_duty.c
- *
- * From archive/ to handover/, each folder has its interface in execute_NAME.h
- * and its state in NAME_internal.h, which only execute.c includes as well.
+ * fence/ has the guard, the lease and the WAL check before a start, and tasks/ the
+ * blocking operations on the host.  execute.c chooses the next step, together with
+ * execute_duty.c.  Each other part has its interface in execute_NAME.h, and its
+ * state in NAME_internal.h.
  */
 #ifndef FAILOVERD_EXECUTE_INTERNAL_H
 #define FAILOVERD_EXECUTE_INTERNAL_H

@@ -116,8 +116,8 @@ take_address(const json_t *request, const char *key,
 	char host[ADDRESS_MAX_LEN + 1], port[16];
 
 	snprintf(address, ADDRESS_MAX_LEN + 1, "%s", text);
-	return conf_split_address(text, "1", host,
-	    sizeof(host), port, sizeof(port), errmsg);
+	return conf_split_address(text, "1", host, sizeof(host), port,
+	    sizeof(port), errmsg);
 }
 
 int

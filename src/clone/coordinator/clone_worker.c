@@ -197,7 +197,7 @@ take_line(void *arg, const char *text, bool is_error)
 		worker->phase = WORKER_HAS_RESULT;
 	else if (strcmp(type, "error") == 0)
 		take_error(worker, line);
-	else if (worker->tell != NULL)
+	else if (worker->tell != NULL && line != NULL)
 		worker->tell(worker, line);
 }
 

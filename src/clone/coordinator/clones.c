@@ -11,6 +11,7 @@
 
 #include "clone/clone_options.h"
 #include "core/shorten.h"
+#include "core/texts.h"
 #include "lib/json_text.h"
 #include "lib/log.h"
 #include "lib/path.h"
@@ -128,8 +129,13 @@ provision_ended(const struct clone_worker *worker, const struct job *job)
 	const struct followed_clone *run = worker->arg;
 	char text[JOB_TEXT_MAX + 1];
 
-	shorten_format(text, sizeof(text), "%s%s%s", worker->text,
-	    worker->hint[0] != '\0' ? "\n" : "", worker->hint);
+	/* A long text must leave room for the hint. */
+	shorten_copy(text,
+	    worker->hint[0] != '\0' ? sizeof(text) / 2 : sizeof(text),
+	    worker->text);
+	if (worker->hint[0] != '\0')
+		text_append(text, sizeof(text), "\n%.*s", JOB_TEXT_MAX / 2 - 1,
+		    worker->hint);
 	/* A tunnel ends before the copy only if it breaks. */
 	if (!worker->has_failed && !run->has_tunnel)
 		propose(worker->clones,

@@ -241,7 +241,8 @@ refuse_plan(struct request *r, const struct force_plan *plan)
 		request_refuse(r,
 		    state_kept_member(state) != NULL ?
 			"See IF SOMETHING FAILS in failover-upgrade(7)." :
-			"Try another node. If no node with data is left, follow "
+			"Try another node. If no node with data is left, "
+			"follow "
 			"ALL DATA NODES ARE LOST in failover-backup(7).",
 		    "no reachable member has a complete data directory");
 }
