@@ -119,26 +119,15 @@ struct check_facts {
 	uint8_t durability;		/* enum durability */
 	int64_t now_s;			/* unix time */
 
-	/* its PostgreSQL; check.c copies the members from here on in four parts */
+	/* its PostgreSQL; check.c copies the members from here on in five parts */
 	bool server_expected;		/* not while it is being copied */
 	bool server_answered;
 	char server_error[TEXT_MAX_LEN + 1];
 	bool guarded;			/* a guard watches it */
-	char setting[SETTING_COUNT][64];	/* "" = the server has none */
-	bool has_our_file;		/* postgresql.conf includes it */
 	char owned_file[CONF_PATH_MAX], config_file[CONF_PATH_MAX];
 	char hba_file[CONF_PATH_MAX];	/* ours */
-	bool hba_file_is_ours;		/* the one in force */
-	int64_t hba_written_us, loaded_us;	/* the last reload; 0 = unknown */
-	bool hba_has_reject;		/* the end of our part */
-	struct check_remark overridden;	/* setting, file */
-	struct check_remark conf_error;	/* "line 7 of FILE", error */
+	int64_t loaded_us;		/* the last reload; 0 = unknown */
 	char beyond_limit[TEXT_MAX_LEN + 1];	/* what exceeds which limit */
-	bool conf_blocked;		/* so that no change is taken at all */
-	bool runs_with_kept;		/* started with the files of before */
-	struct check_remark pending;	/* setting */
-	struct check_remark hba_weak;	/* line, method */
-	struct check_remark hba_error;	/* line, error */
 	struct check_remark commit_low;	/* role or database, its setting */
 	struct check_remark subscription;	/* the same: its name, its database */
 	unsigned slot_count;
@@ -155,6 +144,20 @@ struct check_facts {
 	char archive_command[SETTING_LINE_MAX + 1];	/* the cluster's */
 	char archive_error[ARCHIVE_ERROR_MAX + 1];	/* its last words */
 	bool archive_refuses;		/* a second push of a file */
+
+	/* what only the full query finds, from here to login_without */
+	char setting[SETTING_COUNT][64];	/* "" = the server has none */
+	bool has_our_file;		/* postgresql.conf includes it */
+	bool hba_file_is_ours;		/* the one in force */
+	int64_t hba_written_us;
+	bool hba_has_reject;		/* the end of our part */
+	struct check_remark overridden;	/* setting, file */
+	struct check_remark conf_error;	/* "line 7 of FILE", error */
+	bool conf_blocked;		/* so that no change is taken at all */
+	bool runs_with_kept;		/* started with the files of before */
+	struct check_remark pending;	/* setting */
+	struct check_remark hba_weak;	/* line, method */
+	struct check_remark hba_error;	/* line, error */
 	struct check_remark role;	/* "" = missing; value: scram, md5 or
 					 * none, then what else is wrong */
 	int64_t role_until_s;		/* its password's end; 0 = none */

@@ -83,6 +83,7 @@ name_slot_member(const struct state *state, struct check_facts *facts)
 /* Part i has the members of struct check_facts from element i to element i + 1. */
 static const size_t bounds[] = {
 	[PART_SERVER] = offsetof(struct check_facts, server_answered),
+	[PART_SETTINGS] = offsetof(struct check_facts, setting),
 	[PART_LOGINS] = offsetof(struct check_facts, login_without),
 	[PART_FILES] = offsetof(struct check_facts, files_known),
 	[PART_PORTS] = offsetof(struct check_facts, port_count),
@@ -177,15 +178,12 @@ take_rows(struct checker *checker, struct check_facts *facts, int row_count,
 
 /* The server reads its files for us: now and then, while nothing is wrong. */
 static void
-keep_rows(struct checker *checker, const struct check_finding *findings,
-    int row_count, const char *const *rows)
+keep_settings(struct checker *checker, const struct check_finding *findings)
 {
+	checker->settings_due = monotime_add_ms(monotime_now(), KEEP_MS);
 	for (unsigned id = 0; id < CHECK_COUNT; id++)
 		if (findings[id].level >= CHECK_WARN)
-			row_count = 0;
-	check_rows_keep(&checker->kept, row_count, rows);
-	checker->kept_since = monotime_now();
-	checker->kept_loaded_us = checker->asked_loaded_us;
+			checker->settings_due = monotime_now();
 }
 
 /* The reports carry what the guarantees rest on. */
@@ -225,7 +223,7 @@ rows_answered(void *arg, const char *error, int row_count, int column_count,
 		copy_part(&facts, &checker->facts, PART_LOGINS);
 		copy_part(&facts, &checker->facts, PART_FILES);
 		if (checker->recalls)
-			check_rows_recall(&checker->kept, &facts);
+			copy_part(&facts, &checker->facts, PART_SETTINGS);
 		take_rows(checker, &facts, row_count, rows, &settings);
 		lines = text_finish(&settings, NULL);
 		name_slot_member(&checker->local->state, &facts);
@@ -235,10 +233,11 @@ rows_answered(void *arg, const char *error, int row_count, int column_count,
 		note_dangers(checker, &facts, findings);
 	}
 	if (facts.server_answered && !checker->recalls) {
-		keep_rows(checker, findings, row_count, rows);
+		keep_settings(checker, findings);
 		check_conf_take(checker, &facts, lines, checker->asked_us);
 	}
 	end_part(checker, PART_SERVER, &facts);
+	end_part(checker, PART_SETTINGS, &facts);
 }
 
 static void
@@ -253,9 +252,9 @@ ask_server(struct checker *checker, bool often)
 	checker->parts[PART_SERVER].is_busy = true;
 	checker->asked_us = clock_wall_us();
 	checker->asked_loaded_us = probe_loaded_us(probe);
-	checker->recalls = often && checker->kept.size > 0 &&
-	    checker->kept_loaded_us == checker->asked_loaded_us &&
-	    monotime_diff_ms(monotime_now(), checker->kept_since) < KEEP_MS;
+	checker->recalls = often && checker->facts.server_answered &&
+	    checker->facts.loaded_us == checker->asked_loaded_us &&
+	    monotime_before(monotime_now(), checker->settings_due);
 	probe_command(probe, checker->recalls ? check_rows_often : check_rows_all,
 	    checker->recalls ? 0 : 2, params, SQL_MS, rows_answered, checker);
 }

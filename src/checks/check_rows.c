@@ -12,7 +12,6 @@
 
 #include "core/texts.h"
 #include "execute/archiver.h"
-#include "lib/text_buffer.h"
 #include "postgres/data_files.h"
 #include "postgres/postgres_agent_access.h"
 #include "postgres/probe_sql.h"
@@ -188,7 +187,10 @@
 	"    4 * pg_size_bytes(current_setting('max_wal_size'))) END"          \
 	"  ORDER BY kept DESC NULLS LAST)"
 
-/* Selects the facts that can change without any change of configuration. */
+/*
+ * Selects the facts that can change without any change of configuration.  None of
+ * them may be stored in the part of struct check_facts that begins with "setting".
+ */
 #define SQL_OFTEN                                                              \
 	"SELECT 'slot', slot_name, CASE WHEN active THEN '+'"                  \
 	"  ELSE '-' END || greatest(pg_wal_lsn_diff(CASE WHEN"                 \
@@ -392,48 +394,4 @@ check_rows_take(struct check_facts *facts, const char *kind, const char *name,
 		facts->hba_file_is_ours = strcmp(name, facts->hba_file) == 0;
 	else if (strcmp(kind, "role_until") == 0)
 		facts->role_until_s = strtoll(name, NULL, 10);
-}
-
-/* ---- cache of rows that rarely change ---- */
-
-static bool
-is_often(const char *kind)
-{
-	static const char *const kinds[] = { "slot", "other_slot", "slot_lost",
-		"slot_behind", "archiver", "feedback", "restricted", "xmin",
-		"count", "commit_low", "subscription" };
-
-	return text_is_among(kind, kinds, COUNT_OF(kinds));
-}
-
-void
-check_rows_keep(struct check_kept *kept, int row_count, const char *const *rows)
-{
-	struct text_buffer out = { 0 };
-	int i, column;
-
-	free(kept->text);
-	for (i = 0; i < row_count; i++, rows += 3) {
-		if (rows[0] == NULL || strcmp(rows[0], "kept") == 0 ||
-		    is_often(rows[0]))
-			continue;
-		for (column = 0; column < 3; column++)
-			text_add(&out, "%s%c",
-			    rows[column] != NULL ? rows[column] : "", '\0');
-	}
-	kept->text = text_finish(&out, NULL);
-	kept->size = kept->text != NULL ? out.len : 0;
-}
-
-void
-check_rows_recall(const struct check_kept *kept, struct check_facts *facts)
-{
-	const char *at = kept->text, *name, *value;
-
-	while (at < kept->text + kept->size) {
-		name = at + strlen(at) + 1;
-		value = name + strlen(name) + 1;
-		check_rows_take(facts, at, name, value);
-		at = value + strlen(value) + 1;
-	}
 }

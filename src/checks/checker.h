@@ -4,7 +4,6 @@
 #ifndef FAILOVERD_CHECKER_H
 #define FAILOVERD_CHECKER_H
 
-#include "check_rows.h"
 #include "checks/check.h"
 #include "consensus/node_asker.h"
 #include "execute/server.h"
@@ -27,6 +26,7 @@ struct gathering {
 /* These are in the order of their members in struct check_facts. */
 enum check_part_id {
 	PART_SERVER,
+	PART_SETTINGS, /* It ends with PART_SERVER, but is not always asked for. */
 	PART_LOGINS,
 	PART_FILES,
 	PART_PORTS,
@@ -68,11 +68,7 @@ struct checker {
 	monotime_t watched;
 	/* start time of the postmaster at the last periodic check */
 	int64_t watched_start_us;
-	/* cached query results; kept only while the server has no findings */
-	struct check_kept kept;
-	monotime_t kept_since;
-	/* the server's configuration load time when the results were cached */
-	int64_t kept_loaded_us;
+	monotime_t settings_due; /* when PART_SETTINGS is asked for again */
 	uint32_t dangers;
 	struct report_commits commits;
 	bool lacks_library; /* The server runs without failover-commit.so. */
