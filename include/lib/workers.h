@@ -47,6 +47,8 @@
 	X(WORKERS_SLOTS,	2,	"logical replication slots")	\
 	/* The rounds of forming.h. */					\
 	X(WORKERS_PEERS,	16,	"the cluster to form")		\
+	/* The web UI's requests to other clusters. */			\
+	X(WORKERS_CLUSTERS,	16,	"another cluster")		\
 	/* This pool of threads calls PostgreSQL. */	\
 	X(WORKERS_NETWORK,	8,	"the network")
 /* clang-format on */
@@ -95,7 +97,8 @@ const char *workers_resource(enum workers_kind kind);
 /*
  * Waits at program exit until the threads have finished their work.  Waits at
  * most limit_ms in total, and does not wait for a call that has already been
- * running for limit_ms.  Returns true if all work is done.
+ * running for limit_ms.  Returns true if all work is done.  WORKERS_CLUSTERS is
+ * left out, because a silent cluster must not delay the restart of an agent.
  */
 bool workers_drain(int64_t limit_ms);
 

@@ -90,7 +90,7 @@ like("@lines[1 .. 6]", qr/\Q$_->[0] ? no answer $_->[1]\E/, $_->[1]) for
     [ $mock{moved}, 'HTTP status 302' ],
     [ $mock{endless}, 'response is too long' ],
     [ $mock{postgres}, 'not an HTTP server' ],
-    [ address($mute), 'request timed out' ], [ $closed, 'connection refused' ];
+    [ address($mute), 'request timed out' ], [ $closed, 'Connection refused' ];
 like($lines[7], qr/^sandbox . healthy primary n1, 1 of 1 reachable/,
     'a cluster of the same name, by name and by its second address');
 like($lines[8], qr/^sandbox \(this one\) . healthy/, 'and the own one');

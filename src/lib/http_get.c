@@ -1,70 +1,71 @@
 /*
  * http_get.c - a minimal HTTP/1.0 client, which reads until the server closes
  * the connection.
- *
- * Asynchronous requests resolve host names one at a time, so that a hung
- * resolver cannot tie up the threads that the links between members need.
  */
 #include "lib/http_get.h"
 
+#include <errno.h>
 #include <netdb.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "lib/allocate.h"
+#include "lib/clock.h"
 #include "lib/conf.h"
+#include "lib/fail.h"
 #include "lib/ip_address.h"
-#include "lib/workers.h"
 
 #define DEFAULT_PORT "8008" /* used by both the agent and Patroni */
-/* ten times the size of the status response of a cluster with 64 members */
-#define ANSWER_MAX  1048576
-#define ANSWER_STEP 16384
 
-struct get_request {
-	char host[ADDRESS_MAX_LEN + 1], port[8];
-	char text[ADDRESS_MAX_LEN + 256];
-};
-
-struct get {
-	/* next request in the name resolution queue */
-	struct get *next;
-	uv_getaddrinfo_t lookup;
-	uv_timer_t timer;
-	uv_tcp_t tcp;
-	uv_connect_t connect;
-	uv_write_t write;
-	/* reference count: the two handles and the name resolution queue */
-	unsigned refcount;
-	/* NULL once the callback has been called */
-	http_get_fn *done;
-	void *arg;
-	struct get_request request;
-	char *answer;
-	size_t len, size;
-};
-
-/* Requests that wait for name resolution.  The first is being resolved. */
-static struct get *resolve_queue;
-
-/* An agent refuses a Host header with a name that it does not know. */
+/* Returns a socket that does not block, or -1 with errmsg. */
 static int
-make_request(struct get_request *request, const char *address, const char *path,
-    bool names_host)
+dial(const struct http_query *query, char *errmsg)
 {
-	char errmsg[ERRMSG_MAX];
+	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
+	char host[ADDRESS_MAX_LEN + 1], port[8];
+	struct addrinfo *found;
+	int error, fd;
 
-	snprintf(request->text, sizeof(request->text),
-	    "GET %.100s HTTP/1.0\r\n%s%s%s\r\n", path,
-	    names_host ? "Host: " : "", names_host ? address : "",
-	    names_host ? "\r\n" : "");
-	return conf_split_address(address, DEFAULT_PORT, request->host,
-	    sizeof(request->host), request->port, sizeof(request->port),
-	    errmsg);
+	if (conf_split_address(query->address, DEFAULT_PORT, host, sizeof(host),
+		port, sizeof(port), errmsg) != 0)
+		return -1;
+	error = getaddrinfo(host, port, &hints, &found);
+	if (error != 0)
+		return fail(errmsg, "%s", gai_strerror(error));
+	fd = ip_connect(found, query->timeout_ms);
+	if (fd < 0)
+		fail(errmsg, "%s", strerror(errno));
+	freeaddrinfo(found);
+	return fd;
+}
+
+/* Returns the number of bytes read.  Sets errmsg unless that was all of them. */
+static size_t
+receive(int fd, int timeout_ms, char *bytes, size_t size, char *errmsg)
+{
+	const int64_t until_ms = clock_now_ms() + timeout_ms;
+	struct pollfd readable = { .fd = fd, .events = POLLIN };
+	size_t len = 0;
+
+	while (errmsg[0] == '\0') {
+		const ssize_t n = read(fd, bytes + len, size - len);
+		const int64_t left_ms = until_ms - clock_now_ms();
+
+		len += n > 0 ? (size_t)n : 0;
+		if (n == 0)
+			break;
+		if (n < 0 && errno != EAGAIN && errno != EINTR)
+			fail(errmsg, "%s", strerror(errno));
+		else if (len == size)
+			fail(errmsg, "response is too long");
+		else if (left_ms <= 0)
+			fail(errmsg, "request timed out");
+		else
+			(void)poll(&readable, 1, (int)left_ms);
+	}
+	return len;
 }
 
 /* Returns the body of a response, or NULL if the response is not HTTP. */
@@ -79,241 +80,35 @@ find_body(const char *response, size_t len)
 								     NULL;
 }
 
-/* ---- requests in the event loop ---- */
-
-static void
-release(struct get *get)
-{
-	if (--get->refcount > 0)
-		return;
-	free(get->answer);
-	free(get);
-}
-
-static void
-closed(uv_handle_t *handle)
-{
-	release(handle->data);
-}
-
-static void
-finish(struct get *get, const char *error, const char *body)
-{
-	http_get_fn *done = get->done;
-
-	if (done == NULL)
-		return;
-	get->done = NULL;
-	uv_close((uv_handle_t *)&get->timer, closed);
-	uv_close((uv_handle_t *)&get->tcp, closed);
-	done(get->arg, error, body,
-	    body == NULL ? 0 : get->len - (size_t)(body - get->answer));
-}
-
-static void
-take_answer(struct get *get)
-{
-	const char *body = find_body(get->answer, get->len);
-	char error[32];
-
-	if (get->len == 0)
-		finish(get, "connection closed without a response", NULL);
-	else if (body == NULL)
-		finish(get, "not an HTTP server", NULL);
-	else if (strncmp(get->answer + 8, " 200", 4) != 0) {
-		snprintf(error, sizeof(error), "HTTP status %.3s",
-		    get->answer + 9);
-		finish(get, error, NULL);
-	} else
-		finish(get, NULL, body);
-}
-
-static void
-on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
-{
-	struct get *get = handle->data;
-	char *bigger;
-
-	(void)suggested;
-	if (get->len == get->size && get->size < ANSWER_MAX &&
-	    (bigger = realloc(get->answer, get->size + ANSWER_STEP)) != NULL) {
-		get->answer = bigger;
-		get->size += ANSWER_STEP;
-	}
-	*buf = uv_buf_init(get->answer == NULL ? NULL : get->answer + get->len,
-	    (unsigned)(get->size - get->len));
-}
-
-static void
-on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buf)
-{
-	struct get *get = stream->data;
-
-	(void)buf;
-	if (got >= 0)
-		get->len += (size_t)got;
-	else if (got == UV_EOF)
-		take_answer(get);
-	else
-		finish(get,
-		    got == UV_ENOBUFS ? "response is too long" :
-					uv_strerror((int)got),
-		    NULL);
-}
-
-static void
-connected(uv_connect_t *connect, int status)
-{
-	struct get *get = connect->handle->data;
-	uv_buf_t buf = uv_buf_init(get->request.text,
-	    (unsigned)strlen(get->request.text));
-
-	if (status == 0)
-		status = uv_write(&get->write, connect->handle, &buf, 1, NULL);
-	if (status == 0)
-		status = uv_read_start(connect->handle, on_alloc, on_read);
-	if (status != 0)
-		finish(get, uv_strerror(status), NULL);
-}
-
-/* Connects to the host.  Prefers IPv4, because most agents listen on IPv4. */
-static int
-dial(struct get *get, const struct addrinfo *found)
-{
-	const struct addrinfo *chosen = found;
-
-	while (chosen->ai_family != AF_INET && chosen->ai_next != NULL)
-		chosen = chosen->ai_next;
-	if (chosen->ai_family != AF_INET)
-		chosen = found;
-	return uv_tcp_connect(&get->connect, &get->tcp, chosen->ai_addr,
-	    connected);
-}
-
-static void
-on_timer(uv_timer_t *timer)
-{
-	struct get *get = timer->data;
-
-	finish(get,
-	    get->refcount > 2 ? "host name lookup timed out" :
-				"request timed out",
-	    NULL);
-}
-
-static void
-on_unreachable(uv_timer_t *timer)
-{
-	finish(timer->data, "no route to host", NULL);
-}
-
-static void look_up_next(void);
-
-static void
-resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
-{
-	struct get *get = lookup->data;
-
-	resolve_queue = get->next;
-	look_up_next();
-	if (status == 0 && get->done != NULL)
-		status = dial(get, found);
-	if (status != 0)
-		finish(get, uv_strerror(status), NULL);
-	uv_freeaddrinfo(found);
-	release(get);
-}
-
-/*
- * Starts resolving the next queued host name.  A request whose lookup cannot be
- * started fails when its timer expires.
- */
-static void
-look_up_next(void)
-{
-	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
-		.ai_flags = AI_NUMERICSERV };
-	struct get *get;
-
-	while ((get = resolve_queue) != NULL &&
-	    (get->done == NULL ||
-		workers_resolve(get->timer.loop, &get->lookup, resolved,
-		    get->request.host, get->request.port, &hints) != 0)) {
-		resolve_queue = get->next;
-		release(get);
-	}
-}
-
-static void
-begin(struct get *get)
-{
-	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
-		.ai_flags = AI_NUMERICSERV | AI_NUMERICHOST };
-	struct get **at = &resolve_queue;
-	struct addrinfo *found;
-
-	if (getaddrinfo(get->request.host, get->request.port, &hints, &found) ==
-	    0) {
-		if (dial(get, found) != 0)
-			uv_timer_start(&get->timer, on_unreachable, 0, 0);
-		freeaddrinfo(found);
-		return;
-	}
-	while (*at != NULL)
-		at = &(*at)->next;
-	*at = get;
-	get->refcount++;
-	if (resolve_queue == get)
-		look_up_next();
-}
-
-int
-http_get(uv_loop_t *loop, const char *address, const char *path,
-    uint32_t timeout_ms, http_get_fn *done, void *arg)
-{
-	struct get *get = allocate(sizeof(*get));
-
-	if (make_request(&get->request, address, path, false) != 0 ||
-	    uv_tcp_init(loop, &get->tcp) != 0) {
-		free(get);
-		return -1;
-	}
-	uv_timer_init(loop, &get->timer);
-	get->tcp.data = get->timer.data = get->lookup.data = get;
-	get->refcount = 2;
-	get->done = done;
-	get->arg = arg;
-	uv_timer_start(&get->timer, on_timer, timeout_ms, 0);
-	begin(get);
-	return 0;
-}
-
-/* ---- blocking requests ---- */
-
 const char *
-http_get_blocking(const char *address, const char *path, int timeout_ms,
-    char *response, size_t size)
+http_get(const struct http_query *query, char *response, size_t size,
+    char *errmsg)
 {
-	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
-	struct pollfd readable = { .events = POLLIN };
-	struct get_request request;
-	struct addrinfo *found;
-	size_t len = 0;
-	ssize_t n;
+	const int fd = dial(query, errmsg);
+	char request[ADDRESS_MAX_LEN + 256];
+	const char *body;
+	size_t len;
 
-	if (make_request(&request, address, path, true) != 0 ||
-	    getaddrinfo(request.host, request.port, &hints, &found) != 0)
+	if (fd < 0)
 		return NULL;
-	readable.fd = ip_connect(found, timeout_ms);
-	freeaddrinfo(found);
-	if (readable.fd == -1)
-		return NULL;
-	n = send(readable.fd, request.text, strlen(request.text), MSG_NOSIGNAL);
-	while (n > 0 && len < size - 1 && poll(&readable, 1, timeout_ms) == 1) {
-		n = read(readable.fd, response + len, size - 1 - len);
-		len += n > 0 ? (size_t)n : 0;
-	}
-	(void)close(readable.fd);
+	errmsg[0] = '\0';
+	snprintf(request, sizeof(request), "GET %.100s HTTP/1.0\r\n%s%s%s\r\n",
+	    query->path, query->names_host ? "Host: " : "",
+	    query->names_host ? query->address : "",
+	    query->names_host ? "\r\n" : "");
+	if (send(fd, request, strlen(request), MSG_NOSIGNAL) < 0)
+		fail(errmsg, "%s", strerror(errno));
+	len = receive(fd, query->timeout_ms, response, size - 1, errmsg);
+	(void)close(fd);
 	response[len] = '\0';
-	return find_body(response, len);
+	body = find_body(response, len);
+	if (errmsg[0] != '\0')
+		return body;
+	if (len == 0)
+		fail(errmsg, "connection closed without a response");
+	else if (body == NULL)
+		fail(errmsg, "not an HTTP server");
+	else if (strncmp(response + 8, " 200", 4) != 0)
+		fail(errmsg, "HTTP status %.3s", response + 9);
+	return body;
 }

@@ -334,6 +334,8 @@ workers_drain(int64_t limit_ms)
 	bool drained = true;
 
 	for (kind = 0; kind < WORKERS_KIND_COUNT; kind++) {
+		if (kind == WORKERS_CLUSTERS)
+			continue;
 		while (has_work(kind) && workers_busy_ms(kind) < limit_ms &&
 		    monotime_before(monotime_now(), until))
 			clock_pause_ms(DRAIN_PAUSE_MS);

@@ -108,9 +108,13 @@ patroni_is_standby_cluster(const json_t *dynamic)
 json_t *
 patroni_ask(const char *address)
 {
-	char response[16384];
-	const char *body = http_get_blocking(address, "/patroni", ASK_MS,
-	    response, sizeof(response));
+	const struct http_query query = { .address = address,
+		.path = "/patroni",
+		.names_host = true,
+		.timeout_ms = ASK_MS };
+	char response[16384], ignored[ERRMSG_MAX];
+	const char *body = http_get(&query, response, sizeof(response),
+	    ignored);
 	json_t *status = body != NULL ? json_loads(body, 0, NULL) : NULL;
 
 	if (json_is_object(json_object_get(status, "patroni")))

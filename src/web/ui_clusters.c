@@ -8,35 +8,39 @@
 #include "ui_clusters.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/allocate.h"
+#include "lib/background.h"
 #include "lib/http_get.h"
 #include "ui_line.h"
 
 #define AGAIN_MS   7000
 #define OLD_MS	   30000
 #define TIMEOUT_MS 3000
-#define ASKING_MAX 16 /* maximum number of concurrent requests */
+/* ten times the size of the status response of a cluster with 64 members */
+#define ANSWER_MAX 1048576
+
+struct cluster_agents {
+	/* their addresses, like "10.0.1.11:8008 10.0.1.12:8008" */
+	const char *addresses;
+	/* number of addresses, and index of the address to try first */
+	unsigned count, at;
+};
 
 struct cluster_entry {
 	struct ui_clusters *clusters;
-	/*
-	 * addresses of the cluster's agents, like "10.0.1.11:8008
-	 * 10.0.1.12:8008"
-	 */
-	const char *agents;
-	/* number of addresses, and index of the address to try first */
-	unsigned count, at;
-	unsigned tried; /* addresses tried in this round of polling */
-	bool due, asking;
-	char address[ADDRESS_MAX_LEN + 1];
-	/*
-	 * the cluster's summary from the previous round of polling, and the
-	 * best summary so far in this round
-	 */
-	json_t *line, *best;
+	struct cluster_agents agents;
+	bool asking;
+	json_t *line; /* the cluster's summary from the last round of polling */
 	monotime_t updated;
+};
+
+struct cluster_round {
+	struct cluster_entry *entry; /* belongs to the loop */
+	struct cluster_agents agents;
+	json_t *best;
 };
 
 struct ui_clusters {
@@ -46,17 +50,8 @@ struct ui_clusters {
 	/* copy of listed, split into one string per cluster */
 	char agents[CONF_LIST_MAX];
 	unsigned count, asking;
-	/*
-	 * round-robin index, so that unresponsive clusters cannot occupy all
-	 * request slots
-	 */
-	unsigned next;
 	struct cluster_entry entries[CONF_CLUSTERS_MAX];
 };
-
-static void ask_due(struct ui_clusters *clusters);
-static void answered(void *arg, const char *error, const char *body,
-    size_t len);
 
 struct ui_clusters *
 ui_clusters_new(const struct local *local)
@@ -84,88 +79,100 @@ read_list(struct ui_clusters *clusters)
 		agents += strspn(agents, " ");
 		entry = &clusters->entries[clusters->count++];
 		*entry = (struct cluster_entry){
-			.clusters = clusters, .agents = agents, .count = 1
+			.clusters = clusters, .agents = { agents, 1, 0 }
 		};
 		for (; *agents != '\0'; agents++)
-			entry->count += *agents == ' ';
+			entry->agents.count += *agents == ' ';
 	}
 }
 
-static void
-choose_address(struct cluster_entry *entry)
+static const char *
+choose_address(const struct cluster_agents *agents,
+    char chosen[ADDRESS_MAX_LEN + 1])
 {
-	const char *address = entry->agents;
+	const char *address = agents->addresses;
 	unsigned i;
 
-	for (i = 0; i < entry->at; i++)
+	for (i = 0; i < agents->at; i++)
 		address += strcspn(address, " ") + 1;
-	snprintf(entry->address, sizeof(entry->address), "%.*s",
+	snprintf(chosen, ADDRESS_MAX_LEN + 1, "%.*s",
 	    (int)strcspn(address, " "), address);
+	return chosen;
 }
 
-static bool
-ask(struct cluster_entry *entry)
+static json_t *
+ask(const char *address, char *errmsg)
 {
-	choose_address(entry);
-	entry->tried++;
-	return http_get(entry->clusters->local->loop, entry->address,
-		   "/cluster", TIMEOUT_MS, answered, entry) == 0;
+	const struct http_query query = {
+		.address = address, .path = "/cluster", .timeout_ms = TIMEOUT_MS
+	};
+	SCOPED_FREE char *response = malloc(ANSWER_MAX);
+	const char *body;
+
+	if (response == NULL)
+		return ui_line_without(address, "silent", "out of memory");
+	body = http_get(&query, response, ANSWER_MAX, errmsg);
+	return errmsg[0] != '\0' ? ui_line_without(address, "silent", errmsg) :
+				   ui_line_of(address, body, strlen(body));
 }
 
 /*
- * Handles the answer of one agent.  If that agent does not answer or is cut off
- * from its coordinator, the cluster's next agent is tried.
+ * If an agent does not answer or is cut off from its coordinator, the cluster's
+ * next agent is tried.
  */
-static void
-answered(void *arg, const char *error, const char *body, size_t len)
+static int
+round_run(void *job, char *errmsg)
 {
-	struct cluster_entry *entry = arg;
-	json_t *line = error != NULL ?
-	    ui_line_without(entry->address, "silent", error) :
-	    ui_line_of(entry->address, body, len);
+	struct cluster_round *round = job;
+	struct cluster_agents *agents = &round->agents;
+	char address[ADDRESS_MAX_LEN + 1];
 
-	if (entry->best == NULL ||
-	    ui_line_knows(line) > ui_line_knows(entry->best)) {
-		json_decref(entry->best);
-		entry->best = json_incref(line);
+	for (unsigned tried = 0; tried < agents->count; tried++) {
+		json_auto_t *line = ask(choose_address(agents, address),
+		    errmsg);
+
+		if (round->best == NULL ||
+		    ui_line_knows(line) > ui_line_knows(round->best)) {
+			json_decref(round->best);
+			round->best = json_incref(line);
+		}
+		if (ui_line_knows(round->best) == KNOWS_ALL)
+			break;
+		agents->at = (agents->at + 1) % agents->count;
 	}
-	json_decref(line);
-	if (ui_line_knows(entry->best) != KNOWS_ALL) {
-		entry->at = (entry->at + 1) % entry->count;
-		if (entry->tried < entry->count && ask(entry))
-			return;
-	}
+	return 0;
+}
+
+static void
+round_done(void *job, const char *error)
+{
+	const struct cluster_round *round = job;
+	struct cluster_entry *entry = round->entry;
+
+	(void)error;
 	/*
 	 * Keep the last known name of an unresponsive cluster, so that the user
 	 * can recognize it.
 	 */
-	if (ui_line_knows(entry->best) == KNOWS_NOTHING && entry->line != NULL)
-		json_object_set(entry->best, "cluster",
+	if (ui_line_knows(round->best) == KNOWS_NOTHING && entry->line != NULL)
+		json_object_set(round->best, "cluster",
 		    json_object_get(entry->line, "cluster"));
 	json_decref(entry->line);
-	entry->line = entry->best;
-	entry->best = NULL;
+	entry->line = round->best;
+	entry->agents = round->agents;
 	entry->updated = local_clock(entry->clusters->local);
 	entry->asking = false;
 	entry->clusters->asking--;
-	ask_due(entry->clusters);
 }
 
 static void
-ask_due(struct ui_clusters *clusters)
+round_start(struct cluster_entry *entry)
 {
-	struct cluster_entry *entry;
-	unsigned i;
+	struct cluster_round round = { entry, entry->agents, NULL };
 
-	for (i = 0; i < clusters->count && clusters->asking < ASKING_MAX; i++) {
-		entry = &clusters->entries[clusters->next++ % clusters->count];
-		if (!entry->due)
-			continue;
-		entry->due = false;
-		entry->tried = 0;
-		entry->asking = ask(entry);
-		clusters->asking += entry->asking;
-	}
+	entry->asking = background_try(entry->clusters->local->loop, NULL,
+	    WORKERS_CLUSTERS, round_run, round_done, &round, sizeof(round));
+	entry->clusters->asking += entry->asking;
 }
 
 json_t *
@@ -173,6 +180,7 @@ ui_clusters_json(struct ui_clusters *clusters)
 {
 	monotime_t now = local_clock(clusters->local);
 	json_t *lines = json_array();
+	char address[ADDRESS_MAX_LEN + 1];
 	struct cluster_entry *entry;
 	bool changed;
 	int64_t age_ms;
@@ -189,14 +197,13 @@ ui_clusters_json(struct ui_clusters *clusters)
 		age_ms = entry->line != NULL ?
 		    monotime_diff_ms(now, entry->updated) :
 		    OLD_MS;
-		entry->due = !changed && !entry->asking && age_ms >= AGAIN_MS;
-		if (!entry->asking && age_ms >= OLD_MS)
-			choose_address(entry);
+		if (!changed && !entry->asking && age_ms >= AGAIN_MS)
+			round_start(entry);
 		ui_line_insert(lines,
 		    age_ms < OLD_MS ?
 			json_incref(entry->line) :
-			ui_line_without(entry->address, "asking", NULL));
+			ui_line_without(choose_address(&entry->agents, address),
+			    "asking", NULL));
 	}
-	ask_due(clusters);
 	return lines;
 }
