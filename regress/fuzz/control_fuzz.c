@@ -9,6 +9,7 @@
  */
 #include "../../src/control/control.c"
 
+#include "clone/clones.h"
 #include "../fixtures/golden.h"
 #include "backup/backups.h"
 #include "checks/check.h"
@@ -32,6 +33,7 @@ static struct outage_keeper outages;
 static struct event one_event = { 122, 1, "text" };
 static struct event_log events = { .events = &one_event, .count = 1 };
 static struct membership membership;
+static struct clones clones;
 static struct configuration_keeper keeper = { .server = &server };
 static struct drift_watch drift = { .keeper = &keeper };
 static struct control control;
@@ -415,10 +417,13 @@ start_once(void)
 	lease.server = &server;
 	membership_init(&membership, &server, &coordinator);
 	membership.asker.ask = ask_node;
+	json_decref(clones.refused_keys);
+	clones = (struct clones){ .server = &server,
+		.coordinator = &coordinator, .membership = &membership };
 	outages.parts = &control.parts;
 	control.parts = (struct control_parts){
 		.local = &local, .server = &server, .coordinator = &coordinator,
-		.membership = &membership, .calls = &calls,
+		.membership = &membership, .clones = &clones, .calls = &calls,
 		.configuration = &keeper, .drift = &drift,
 		.curves = curve_keeper_new(&coordinator, &membership.asker,
 		    &outages),

@@ -78,9 +78,8 @@ read_list(struct ui_clusters *clusters)
 	     agents = strtok_r(NULL, ",", &save)) {
 		agents += strspn(agents, " ");
 		entry = &clusters->entries[clusters->count++];
-		*entry = (struct cluster_entry){
-			.clusters = clusters, .agents = { agents, 1, 0 }
-		};
+		*entry = (struct cluster_entry){ .clusters = clusters,
+			.agents = { agents, 1, 0 } };
 		for (; *agents != '\0'; agents++)
 			entry->agents.count += *agents == ' ';
 	}
