@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-struct http_query {
+struct http_fetch {
 	const char *address; /* "host:port"; the port defaults to 8008 */
 	const char *path;
 	/* An agent refuses a Host header with a name that it does not know. */
@@ -22,7 +22,7 @@ struct http_query {
  * response was received.  errmsg is "" only if the response is complete and has
  * status 200.
  */
-const char *http_get(const struct http_query *query, char *response,
+const char *http_get(const struct http_fetch *query, char *response,
     size_t size, char *errmsg);
 
 #endif

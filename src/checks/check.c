@@ -358,6 +358,7 @@ login_done(void *arg, const char *error)
 	/* Only a login may show that the replication role needs no password. */
 	if (!checker->facts.server_answered)
 		return;
+	fill_node(checker, &checker->facts);
 	check_judge(&checker->facts, findings);
 	note_dangers(checker, &checker->facts, findings);
 }

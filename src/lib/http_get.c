@@ -21,7 +21,7 @@
 
 /* Returns a socket that does not block, or -1 with errmsg. */
 static int
-dial(const struct http_query *query, char *errmsg)
+dial(const struct http_fetch *query, char *errmsg)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	char host[ADDRESS_MAX_LEN + 1], port[8];
@@ -81,7 +81,7 @@ find_body(const char *response, size_t len)
 }
 
 const char *
-http_get(const struct http_query *query, char *response, size_t size,
+http_get(const struct http_fetch *query, char *response, size_t size,
     char *errmsg)
 {
 	const int fd = dial(query, errmsg);

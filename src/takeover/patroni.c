@@ -108,7 +108,7 @@ patroni_is_standby_cluster(const json_t *dynamic)
 json_t *
 patroni_ask(const char *address)
 {
-	const struct http_query query = { .address = address,
+	const struct http_fetch query = { .address = address,
 		.path = "/patroni",
 		.names_host = true,
 		.timeout_ms = ASK_MS };

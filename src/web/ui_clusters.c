@@ -102,7 +102,7 @@ choose_address(const struct cluster_agents *agents,
 static json_t *
 ask(const char *address, char *errmsg)
 {
-	const struct http_query query = {
+	const struct http_fetch query = {
 		.address = address, .path = "/cluster", .timeout_ms = TIMEOUT_MS
 	};
 	SCOPED_FREE char *response = malloc(ANSWER_MAX);
