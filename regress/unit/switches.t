@@ -3,7 +3,7 @@
 # switches.t - tests that every mutant switches off a rule in production code.
 #
 # A RULE_OFF() switch in the simulator would prove nothing about failoverd, and
-# a switch that is not listed in regress/sim/mutants.c would never be tested.
+# a switch that is not listed in regress/sim/mutant_rules.h would never be tested.
 
 use strict;
 use warnings;
@@ -29,7 +29,7 @@ sub switches
 	return [ sort keys %names ];
 }
 
-my @listed = slurp("$source/regress/sim/mutants.c") =~ /^\t\{ "([^"]+)",/mg;
+my @listed = slurp("$source/regress/sim/mutant_rules.h") =~ /^\t\{ "([^"]+)",/mg;
 
 cmp_ok(scalar @listed, '>', 0, 'there is a list of mutants');
 is_deeply(switches('regress'), [], 'no rule is switched off in a test');
