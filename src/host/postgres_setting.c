@@ -224,7 +224,7 @@ postgres_walk(struct config_walk *walk, const char *path)
 static void
 collect(void *settings, const char *file, const struct config_line *line)
 {
-	SCOPED_FREE char *value = NULL;
+	char *value;
 
 	(void)file;
 	if (line->name[0] == '\0' || line->include != INCLUDE_NONE)
@@ -232,6 +232,7 @@ collect(void *settings, const char *file, const struct config_line *line)
 	value = config_line_value(line);
 	json_object_set_new_nocheck(settings, line->name,
 	    json_string_nocheck(value));
+	free(value);
 }
 
 json_t *

@@ -161,8 +161,8 @@ json_t *
 json_from_bytes(const char *bytes)
 {
 	const unsigned char *from = (const unsigned char *)bytes;
-	SCOPED_FREE char *text = bytes != NULL ? malloc(2 * strlen(bytes) + 1) :
-						 NULL;
+	char *text = bytes != NULL ? malloc(2 * strlen(bytes) + 1) : NULL;
+	json_t *string;
 	size_t len = 0;
 
 	if (text == NULL)
@@ -173,7 +173,9 @@ json_from_bytes(const char *bytes)
 		text[len++] = (char)(*from >= 0x80 ? *from & 0xbf : *from);
 	}
 	text[len] = '\0';
-	return json_string(text);
+	string = json_string(text);
+	free(text);
+	return string;
 }
 
 char *

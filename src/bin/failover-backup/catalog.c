@@ -223,7 +223,8 @@ static int
 read_catalog(struct catalog *catalog, bool with_segments)
 {
 	json_auto_t *info = pgbackrest_info(&catalog->repo);
-	SCOPED_FREE char *names = NULL;
+	char *names;
+	int result;
 
 	free(catalog->backups);
 	free(catalog->segments.ranges);
@@ -239,8 +240,10 @@ read_catalog(struct catalog *catalog, bool with_segments)
 		return 0;
 	names = pgbackrest_list(&catalog->repo, catalog->directory,
 	    with_segments);
-	return names != NULL ? read_segments(catalog, names, with_segments) :
-			       -1;
+	result = names != NULL ? read_segments(catalog, names, with_segments) :
+				 -1;
+	free(names);
+	return result;
 }
 
 int

@@ -385,10 +385,13 @@ owner_check_setup(const struct catalog *catalog)
 		.repositories = run->request.repositories };
 	json_auto_t *facts = NULL;
 
-	if (owner_check(&catalog->repo) != 0 ||
-	    (primary[0] != '\0' &&
-		(facts = verbs_ask(run, primary, &request)) == NULL))
+	if (owner_check(&catalog->repo) != 0)
 		return -1;
+	if (primary[0] != '\0') {
+		facts = verbs_ask(run, primary, &request);
+		if (facts == NULL)
+			return -1;
+	}
 	if (catalog->newest == 0 || primary_of(run, catalog->newest) != NULL ||
 	    run->request.take_over || RULE_OFF("backup-take-over"))
 		return 0;

@@ -193,12 +193,19 @@ stores_repository(const struct pgbackrest *repo, const char *node)
 	    strcmp(repo->place.host, node) == 0;
 }
 
+static bool
+is_readable(struct pgbackrest *repo)
+{
+	json_auto_t *info = pgbackrest_info(repo);
+
+	return info != NULL;
+}
+
 json_t *
 verb_probe(struct backup_run *run)
 {
 	json_t *data = verb_facts(run);
 	json_auto_t *schedules = NULL;
-	json_auto_t *info = NULL;
 	struct pgbackrest repo;
 
 	if (data == NULL)
@@ -209,8 +216,7 @@ verb_probe(struct backup_run *run)
 	    ((repo.place.kind == LOCATION_MOUNTED ||
 		 stores_repository(&repo, run->conf.node)) &&
 		check_directory(run, repo.place.path, data) != 0) ||
-	    (run->request.reads_repository &&
-		(info = pgbackrest_info(&repo)) == NULL) ||
+	    (run->request.reads_repository && !is_readable(&repo)) ||
 	    (run->conf.has_postgresql && add_database(run, data) != 0)) {
 		run_prefix_error(run, run->conf.node);
 		json_decref(data);

@@ -16,9 +16,10 @@
 #include "core/texts.h"
 #include "decide_internal.h"
 
-#define KEY	  "round"
-#define NUMBERS	  (17 + 2 * MEMBERS_MAX)
-#define TRIES_MAX 2
+#define KEY	      "round"
+#define FIXED_NUMBERS 17
+#define NUMBERS	      (FIXED_NUMBERS + 2 * MEMBERS_MAX)
+#define TRIES_MAX     2
 
 struct window_round {
 	struct facts f;
@@ -42,8 +43,7 @@ list_numbers(struct window_record *record, int64_t *numbers[NUMBERS])
 		&record->checksums.announced_s, &record->checksums.step,
 		&record->checksums.begun_s };
 
-	static_assert(COUNT_OF(first) + COUNT_OF(last) + 2 * MEMBERS_MAX ==
-	    NUMBERS);
+	static_assert(COUNT_OF(first) + COUNT_OF(last) == FIXED_NUMBERS);
 	memcpy(numbers, first, sizeof(first));
 	numbers += COUNT_OF(first);
 	for (size_t i = 0; i < MEMBERS_MAX; i++) {

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "../argument.h"
+#include "core/shorten.h"
 #include "lib/file.h"
 #include "lib/ip_address.h"
 #include "membership/node_defaults.h"
@@ -91,7 +92,7 @@ compare_key(struct init *init, const char *key, const char *value)
 				"node's key \"%s\" is not \"%s\"",
 			key, value));
 	value_in_file(init, key, have, sizeof(have));
-	snprintf(text, sizeof(text),
+	shorten_format(text, sizeof(text),
 	    "\"%s\" exists and has %s for \"%s\", but "
 	    "the command line specifies \"%.400s\"",
 	    init->path, have, key, value);
@@ -219,8 +220,8 @@ resolve(struct init *init, const char *address)
 		freeaddrinfo(found);
 		return 0;
 	}
-	snprintf(errmsg, sizeof(errmsg),
-	    "could not resolve \"%.300s\", the "
+	shorten_format(errmsg, sizeof(errmsg),
+	    "could not resolve \"%s\", the "
 	    "advertised address of this node: %s",
 	    host, gai_strerror(error));
 	return init_fail(init, EXIT_REFUSED,
@@ -237,7 +238,7 @@ build_conf(struct init *init)
 	char errmsg[ERRMSG_MAX];
 
 	node_defaults_begin(&init->conf);
-	strcpy(init->conf.file, init->path);
+	memcpy(init->conf.file, init->path, sizeof(init->path));
 	if (!cli_has(cli, "--cluster") || !cli_has(cli, "--advertise"))
 		return init_fail(init, EXIT_USAGE_ERROR,
 		    "For example: failoverctl "
@@ -279,9 +280,9 @@ init_settle_conf(struct init *init)
 	}
 	error = errno;
 	if (error != ENOENT) {
-		snprintf(errmsg, sizeof(errmsg),
+		shorten_format(errmsg, sizeof(errmsg),
 		    "could not access file "
-		    "\"%.300s\": %s",
+		    "\"%s\": %s",
 		    init->path, strerror(error));
 		return init_fail(init,
 		    error == EACCES ? EXIT_NOT_PERMITTED : EXIT_BAD_CONFIG,
