@@ -94,7 +94,7 @@ compare_key(struct init *init, const char *key, const char *value)
 	value_in_file(init, key, have, sizeof(have));
 	shorten_format(text, sizeof(text),
 	    "\"%s\" exists and has %s for \"%s\", but "
-	    "the command line specifies \"%.400s\"",
+	    "the command line specifies \"%s\"",
 	    init->path, have, key, value);
 	return init_fail(init, EXIT_USAGE_ERROR,
 	    "Omit the option, or change the "
