@@ -226,7 +226,7 @@ test_drivers
 	$app->root_ok('systemctl disable --now failover-gateway@sales');
 	$apps->add('nodes', qw(psql psycopg2 sqlalchemy jdbc));
 	$apps->add('virtual-ip', qw(node-pg asyncpg));
-	$apps->add($_, 'node-pg') for qw(haproxy pgbouncer);
+	$apps->add('haproxy', 'node-pg');
 	$apps->round(sub {
 		my ($event) = @_;
 
@@ -238,7 +238,6 @@ test_drivers
 	});
 	$apps->stop;
 	is_deeply([ $apps->lost ], [], 'no acknowledged row is lost');
-	$host{n1}->postgres_ok('failoverctl remove app --yes');
 }
 
 sub

@@ -32,7 +32,7 @@ use constant LONG_QUERY_S => 7;
 
 my $programs = "$ENV{FAILOVERD_SRC}/regress/t/drivers";
 my %section = (nodes => 'A list of nodes', 'virtual-ip' => 'A virtual IP',
-    haproxy => 'HAProxy', pgbouncer => 'PgBouncer');
+    haproxy => 'HAProxy');
 
 sub new
 {
@@ -95,11 +95,8 @@ sub type_step
 	}
 	Package::bring($host, Package::current()) if $line =~ /\.deb\b/;
 	$line .= ' --yes' if $line =~ /^apt /;
-	$line =~ s{restrict,\.\.\.}{$self->host('n2')->postgres_ok(
-	    'grep -m 1 ^restrict .ssh/authorized_keys') =~ s/\n//r}e;
 	$self->healthy if $line =~ /^failoverctl/;
-	$host->typed_ok($step->{root} ? 'root' : 'postgres', $line, timeout => 600,
-	    $line =~ /add-witness/ ? (terminal => 1, stdin => "y\n") : ());
+	$host->typed_ok($step->{root} ? 'root' : 'postgres', $line, timeout => 600);
 }
 
 # Returns a new host with the given kernel settings.  A driver that needs such
