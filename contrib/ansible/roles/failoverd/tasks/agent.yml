@@ -20,9 +20,9 @@
   vars:
     failoverd_put_arguments:
       - failoverd.conf
-      - "644"
+      - "{{ '600' if failoverd_conf_is_secret else '644' }}"
       - postgres
-      - "{{ '--diff' if ansible_diff_mode else '' }}"
+      - "{{ '--diff' if ansible_diff_mode and not failoverd_conf_is_secret else '' }}"
       - "{{ '--backup' if failoverd_overwrite | bool else '' }}"
     failoverd_put_text: |
       # Ansible wrote this file, with the checksum {{ failoverd_conf_sum }}.
