@@ -16,7 +16,10 @@ enum own_files {
 	OWN_TRACES = 8 /* logs, caches, sockets and locks */
 };
 
-/* Returns true if the agent makes an entry of that name in state_dir or run_dir. */
+/*
+ * Returns true if the agent makes an entry of that name in state_dir or run_dir, and
+ * it holds nothing of the user's.
+ */
 bool own_files_include(const char *name);
 
 /*

@@ -63,5 +63,11 @@ main(void)
 		!entry_exists(dir, "state.19"),
 	    "an unreadable directory does not put the removal off");
 	(void)entry_remove(dir, NULL);
+	ok(own_files_include("events") && own_files_include("secrets") &&
+		own_files_include("control.sock"),
+	    "undoing a clone removes the agent's files");
+	ok(!own_files_include("notes.txt") &&
+		!own_files_include("postgresql.auto.conf.before-failoverd"),
+	    "... but not the user's, nor the saved original of one");
 	return done_testing();
 }

@@ -150,7 +150,9 @@ conf_take_environment(struct conf *conf, char *errmsg)
 	if (secret_variable(JOIN_SECRET_VARIABLE)[0] != '\0' ||
 	    secret_variable(JOIN_SECRET_VARIABLE "_FILE")[0] != '\0')
 		conf->has_join_secret = conf->uses_environment = true;
-	conf->names_pgbouncer |= getenv(PREFIX "PGBOUNCER_ADMIN") != NULL;
+	const char *admin = getenv(PREFIX "PGBOUNCER_ADMIN");
+
+	conf->names_pgbouncer |= admin != NULL && admin[0] != '\0';
 	for (unsigned i = 0; conf_key_name(i) != NULL; i++)
 		if (take_variable(conf, conf_key_name(i), errmsg) != 0)
 			return -1;

@@ -47,6 +47,10 @@ static const struct {
 bool
 own_files_include(const char *name)
 {
+	/* After an adoption that was not taken back, these are the only originals. */
+	if (fnmatch("*.before-failoverd*", name, 0) == 0 &&
+	    !RULE_OFF("originals-stay"))
+		return false;
 	for (size_t i = 0; i < COUNT_OF(places); i++)
 		if (strcmp(places[i].directory, ".") != 0 ?
 			strcmp(places[i].directory, name) == 0 :
